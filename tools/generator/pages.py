@@ -27,6 +27,7 @@ KEYS_AS_IN = {"consumers[].": "consumer.put"}
 REPEATS = {"none": "not deduplicated", "idempotent": "idempotent", "lease": "deduplicated by `lease`",
            **dict.fromkeys(("order_request", "batch_request", "consumer_request"),
                            "deduplicated by `request_id`")}
+LEVELS = ROOT / "src" / "common" / "include" / "common" / "level.h"
 KINDS = {"write": "Write", "read": "Read", "local": "Local"}
 WORDS = {"int": "integer", "bool": "boolean", "bin": "binary", "attributes": "map of attributes",
          "choice": "string, list or map"}
@@ -88,8 +89,7 @@ class Pages:
             "method": self._method, "example": self._example, "index": self._index, "type": self._type,
             "everywhere": self._everywhere, "errors": self._errors_table, "details": self._details,
             "rights": self._rights, "reads": lambda *_: table_of_params(self._of_reads),
-            "levels": self._levels, "features": self._features, "limits": self._limits,
-            "routes": self._routes_table})
+            "levels": self._levels, "limits": self._limits, "routes": self._routes_table})
 
     def _link(self, text: str, page: pathlib.Path, anchor: str = "") -> str:
         target = "" if page == self._path else os.path.relpath(page, self._path.parent)
@@ -219,30 +219,27 @@ class Pages:
         return "; ".join(f"{keys} in {place}" for place, name in places.items()
                          if (keys := quoted(self._new_keys(records[name], "", level))))
 
-    def _levels(self, *_: str) -> str:
-        methods = self._methods.values()
-        params = [(one["name"], param) for one in methods for param in one["params"]]
-        levels = {one["level"] for one in (*methods, *(param for _, param in params))}
-        levels |= {key.level for record in self._description.records.values() for key in record.keys}
-        rows = []
-        for level in sorted(levels - {0, 1}):
-            added: dict[str, list[str]] = {}
-            for name, param in params:
-                if param["level"] == level:
-                    added.setdefault(name, []).append(param["name"])
-            rows.append((level, quoted(one["name"] for one in methods if one["level"] == level),
-                         "; ".join(f"{quoted(names)} in `{name}`" for name, names in added.items()),
-                         self._new_results(level)))
-        return table("level, new methods, new parameters, new keys in results", rows)
+    def _additions(self, level: int) -> Iterator[str]:
+        """Yields a sentence for each kind of name that a level has added to the protocol."""
+        params = {name: quoted(param["name"] for param in one["params"] if param["level"] == level)
+                  for name, one in self._methods.items()}
+        added = {"methods": quoted(name for name, one in self._methods.items() if one["level"] == level),
+                 "parameters": "; ".join(f"{keys} in `{name}`" for name, keys in params.items() if keys),
+                 "keys in results": self._new_results(level)}
+        yield from (f"New {kind}: {names}." for kind, names in added.items() if names)
 
-    @staticmethod
-    def _features(*_: str) -> str:
-        header = (ROOT / "src/common/include/common/level.h").read_text().split("-- */")[1]
-        numbers = re.findall(r"#define FEATURE_\w+ LEVEL_(\d+)", header)
-        levels: dict[str, list[str]] = {}
-        for level, comment in zip(numbers, re.findall(r"/\* (.*?)\s+\*/", header, re.S), strict=True):
-            levels.setdefault(level, []).append(re.sub(r"\n +\* ", " ", comment))
-        return "".join(f"- **Level {level}**: {' '.join(texts)}\n" for level, texts in levels.items())
+    def _levels(self, *_: str) -> str:
+        """Lists the features of each level above the floor, from their comments in level.h."""
+        head, features = LEVELS.read_text().split("-- */")
+        bounds = dict(re.findall(r"#define LEVEL_(FLOOR|NEWEST) LEVEL_(\d+)", head))
+        comments = list(zip(re.findall(r"#define FEATURE_\w+ LEVEL_(\d+)", features),
+                            re.findall(r"/\* (.*?)\s+\*/", features, re.S), strict=True))
+        lines = ""
+        for level in range(int(bounds["FLOOR"]) + 1, int(bounds["NEWEST"]) + 1):
+            sentences = [re.sub(r"\n +\* ", " ", text) for number, text in comments if int(number) == level]
+            if sentences := sentences + list(self._additions(level)):
+                lines += f"- **Level {level}**: {' '.join(sentences)}\n"
+        return lines
 
     # -- Errors and limits -------------------------------------------------------------------------
 

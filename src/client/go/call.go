@@ -384,6 +384,5 @@ func (k *call) report(e *Error) error {
 		}
 	}
 	own.nameMissing(k.params)
-	own.adviseUpgrade(k.method)
 	return &own
 }

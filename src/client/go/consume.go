@@ -115,21 +115,11 @@ func (w *worker) take(ctx context.Context, wait time.Duration) (*lease, error) {
 	}
 }
 
-// readSettings spares the node the count of the lag. Nodes before 0.5.0 reject that parameter.
-func (w *worker) readSettings(ctx context.Context) (Consumer, error) {
-	consumer, err := w.client.GetConsumer(ctx, w.name, inLoop, Option{"skip_lag", true})
-	var e *Error
-	if errors.As(err, &e) && e.Code == ErrBadRequest && e.Field == "skip_lag" {
-		return w.client.GetConsumer(ctx, w.name, inLoop)
-	}
-	return consumer, err
-}
-
 // request sends consumer.take. If ctx ends, the request still waits on the node and may get a lease,
 // which would block its shard. So the call continues in the background, and releases that lease.
 func (w *worker) request(ctx context.Context, id string, wait time.Duration) (lease, error) {
 	if w.leaseTime == 0 {
-		consumer, err := w.readSettings(ctx)
+		consumer, err := w.client.GetConsumer(ctx, w.name, inLoop, Option{"skip_lag", true})
 		if err != nil {
 			return lease{}, err
 		}

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
 	"quorder.example/quorder/internal/codec"
 )
@@ -79,7 +77,7 @@ func (e *Error) Unwrap() error { return e.cause }
 var ErrIncomplete = errors.New("quorder: orders may be missing, because an index is still being built")
 
 // ErrHistoryIncomplete follows the last change of [Client.ResourceHistory] if older ones are unknown.
-var ErrHistoryIncomplete = errors.New("quorder: older changes were removed, or precede cluster level 7")
+var ErrHistoryIncomplete = errors.New("quorder: older changes were removed, or were not recorded")
 
 // failure returns an error that the client itself has detected.
 func failure(code Code, cause error, format string, args ...any) *Error {
@@ -152,14 +150,6 @@ func (e *Error) nameMissing(sent params) {
 		e.Message = fmt.Sprintf("The machine `%v` has no %s `%v`.", machine, e.What, name)
 	default:
 		e.Message = fmt.Sprintf("The %s `%v` does not exist.", e.What, name)
-	}
-}
-
-// adviseUpgrade adds the remedy to the error of a node that cannot sort by an attribute.
-func (e *Error) adviseUpgrade(method string) {
-	isSorting := slices.Contains([]string{"by", "at_least", "below", "prefix"}, e.Field)
-	if method == "order.list" && isSorting && strings.Contains(e.Message, "unknown parameter") {
-		e.Message += " The node is too old for `by`: upgrade all nodes to 0.9.0 or later."
 	}
 }
 

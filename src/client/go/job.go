@@ -20,7 +20,7 @@ type JobHandler func(ctx context.Context, job *Job) (Attributes, error)
 type Job struct {
 	Order Order // As the take returned it.
 	// Attempt is 1, plus the order's consecutive failures and timeouts in this queue. It is a lower
-	// bound, and always 1 below cluster level 10.
+	// bound.
 	Attempt int
 
 	lease *jobLease

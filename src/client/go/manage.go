@@ -55,7 +55,7 @@ func (c *Client) Resources(ctx context.Context, kind string, options ...Option) 
 }
 
 // ResourceHistory iterates over the changes of a resource with counts, newest first. If older
-// changes are unknown, [ErrHistoryIncomplete] follows the last one. It needs cluster level 7.
+// changes are unknown, [ErrHistoryIncomplete] follows the last one.
 func (c *Client) ResourceHistory(ctx context.Context, kind, name string, options ...Option) iter.Seq2[ResourceChange, error] {
 	p := newParams(options, Option{"kind", kind}, Option{"name", name})
 	return func(yield func(ResourceChange, error) bool) {

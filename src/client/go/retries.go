@@ -1,7 +1,6 @@
 package quorder
 
 import (
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -13,7 +12,6 @@ const (
 	delayMost = 7 * 24 * time.Hour
 
 	dueMargin         = 100 * time.Millisecond // Added to a delay, because the leader uses another clock.
-	probeInterval     = time.Minute            // How long takes omit a schedule that was rejected.
 	pendingRetriesMax = 10000                  // Further orders share one entry.
 )
 
@@ -21,12 +19,6 @@ var defaultSchedule = []time.Duration{time.Second, 10 * time.Second, time.Minute
 
 func isValidSchedule(delays []time.Duration) bool {
 	return len(delays) == 0 || len(delays) <= delaysMax && slices.Min(delays) >= 0 && slices.Max(delays) <= delayMost
-}
-
-// rejectsSchedule reports whether err is the response of a cluster below level 10 to a take with backoff.
-func rejectsSchedule(err error) bool {
-	var e *Error
-	return errors.As(err, &e) && e.Code == ErrBadRequest && (e.Field == "failed" || e.Field == "retry_ms")
 }
 
 // pendingRetries maps the orders that a worker has returned to its queue to the end of their backoff.

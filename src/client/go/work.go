@@ -37,7 +37,7 @@ func WithConcurrency(n int) Option { return Option{"concurrency", n} }
 
 // WithRetry sets an order's backoff after each failure in [Client.Work]; the last delay repeats. It
 // accepts up to 20 delays of at most 7 days, and none disables backoff. The default is 1 s, 10 s, 1 min
-// and 10 min. Backoff needs cluster level 10, and a [WithFailed] that differs from [WithDone].
+// and 10 min. Backoff needs a [WithFailed] that differs from [WithDone].
 func WithRetry(delays ...time.Duration) Option { return Option{"retry_ms", slices.Clone(delays)} }
 
 // WithoutWaitForRetries lets [Client.Work] return after [WithWait] even if the orders of its failed
@@ -96,7 +96,6 @@ type queueWorker struct {
 	wait                    time.Duration
 	schedule                []time.Duration
 	awaitsRetries           bool
-	probeAt                 time.Time // Takes omit the schedule until then.
 
 	tokenHasWorked, tokenIsRejected atomic.Bool
 	hasAbandonedJob                 atomic.Bool // The client was closed during a job.
@@ -110,7 +109,7 @@ type queueWorker struct {
 	idleSince time.Time
 }
 
-// A takeResult is the response to order.take. Below level 10, it has only the orders.
+// A takeResult is the response to order.take.
 type takeResult struct {
 	Orders  []Order  `json:"orders"`
 	Retries bool     `json:"retries"` // A failed order can return to the queue.
@@ -182,8 +181,6 @@ func (w *queueWorker) run(ctx context.Context) error {
 			continue
 		}
 		switch count, err := w.take(ctx, plan); {
-		case rejectsSchedule(err):
-			w.probeAt = time.Now().Add(probeInterval)
 		case isScanning(err):
 			_ = sleep(ctx, retryLeast)
 		case err != nil:
@@ -224,10 +221,8 @@ func (w *queueWorker) planTake() takePlan {
 // take sends one take, and returns the number of jobs that it has started.
 func (w *queueWorker) take(ctx context.Context, plan takePlan) (count int, err error) {
 	sentAt := time.Now()
-	p := newParams(w.takeParams, WithLimit(plan.limit), WithWait(min(plan.wait, takeWait)))
-	if sentAt.After(w.probeAt) {
-		p = newParams(p, WithFailed(w.failed), WithRetry(w.schedule...))
-	}
+	p := newParams(w.takeParams, WithLimit(plan.limit), WithWait(min(plan.wait, takeWait)),
+		WithFailed(w.failed), WithRetry(w.schedule...))
 	var taken takeResult
 	// The shutdown does not cancel the take, because the cluster may already have taken an order.
 	if taken.epoch, err = w.request(ctx, context.WithoutCancel(ctx), "order.take", p, &taken); err != nil {
@@ -281,10 +276,7 @@ func (w *queueWorker) checkEvents(ctx context.Context) error {
 		var m Machine
 		p := newParams(nil, Option{"machine", w.machine}, unlessEmpty("version", version))
 		_, err := w.request(ctx, ctx, "machine.get", p, &m)
-		unknown = slices.DeleteFunc(unknown, func(o Option) bool {
-			// Nodes before 0.5.0 do not list the events.
-			return m.Events == nil || slices.Contains(m.Events, asString(o.value))
-		})
+		unknown = slices.DeleteFunc(unknown, func(o Option) bool { return slices.Contains(m.Events, asString(o.value)) })
 		return err
 	}
 	if err := consult(0); err != nil || len(unknown) == 0 {

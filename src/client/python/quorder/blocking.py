@@ -72,7 +72,7 @@ def _on_loop(method: "Callable[Concatenate[AsyncJob, P], Coroutine[Any, Any, T]]
 
 class Job:
     """An order that Client.work() has taken. `order` is the order just after the take.
-    `attempt` counts from 1, and is always 1 below cluster level 10."""
+    `attempt` counts from 1."""
 
     def __init__(self, job: AsyncJob, session: Session) -> None:
         self.order = job.order

@@ -16,7 +16,7 @@ from .core import ANY, FOREVER, LEADER, Call, Done, Fence
 from .errors import Closed, InvalidAttribute, QuorderError
 from .job import AsyncJob
 from .methods import METHODS, UNKNOWN, add_request_ids, check_call, scoped_ids
-from .pages import SORTING, Feed, History, Listing, Orders, Pages
+from .pages import Feed, History, Listing, Orders, Pages
 from .records import (Consumer, Counts, Erasure, Event, FailedEvent, Machine, Order, Receipt, Record, Refusal,
                       Resource, ResourceChange, Retention, Status)
 from .security import Security
@@ -331,7 +331,7 @@ class AsyncClient:
     def _warn_about_sorting(self, keywords: Mapping[str, Any]) -> None:
         """A take with an undeclared attribute skips every order. It cannot reject `by=`, because a machine
         may have an attribute of this name."""
-        for name in SORTING:
+        for name in "by", "at_least", "below", "prefix":
             if name in keywords and name not in self._warned:
                 self._warned.add(name)
                 _log.warning("take() found no order. It cannot sort, so `%s=` sets an attribute; if that is "
@@ -498,7 +498,7 @@ class AsyncClient:
     def resource_history(self, kind: str, name: str, /, *, consistency: Optional[str] = None,
                          min_seq: Optional[int] = None) -> Pages[ResourceChange]:
         """Iterates over the changes of a resource with counts, newest first. After the last one, the
-        iterator's `complete` is False if older changes are unknown. Needs cluster level 7."""
+        iterator's `complete` is False if older changes are unknown."""
         params = {"kind": kind, "name": name, "consistency": consistency, "min_seq": min_seq}
         return Listing(partial(self._call, "resource.history"), params, "changes", ResourceChange)
 
@@ -545,9 +545,8 @@ class AsyncClient:
         """Creates a consumer, or replaces its whole definition: omitted options get their defaults, except
         `secret_version`, `headers` and `workers`. A new consumer starts at `from_seq`, by default with the
         next event; an existing one keeps its position. With `url`, gateways deliver the events as webhooks.
-        The options from `enters` on need cluster level 6, and `resources` level 7. Returns `created` and
-        `changed`, and `warnings` if retention has removed the oldest events, or if no definition has one of
-        the names."""
+        Returns `created` and `changed`, and `warnings` if retention has removed the oldest events, or if no
+        definition has one of the names."""
         return await self.call("consumer.put", {
             "name": name, "machines": machines, "states": states, "events": events, "from_seq": from_seq,
             "lease_ms": lease_ms, "retry_ms": retry_ms, "max_leases": max_leases,
@@ -614,7 +613,7 @@ class AsyncClient:
         """Erases the personal data of an order and its history. A live order is erased when it has ended, and
         counts as `waiting`. Only attributes that the machine marks as `personal` are erased; `erased` names
         those that had a value. A repeat is harmless. With `dry_run`, changes nothing."""
-        params = {"id": order, "reason": reason, "actor": actor, "dry_run": dry_run or None}
+        params = {"id": order, "reason": reason, "actor": actor, "dry_run": dry_run}
         return Erasure(await self.call("order.forget", params, timeout=timeout))
 
     async def forget_matching(self, machine: str, match: Mapping[str, Any], reason: str, /, *,
@@ -626,7 +625,7 @@ class AsyncClient:
         error, some orders may already be erased: repeat the call. If a loose index finds other spellings,
         raises BadRequest until `spellings` chooses among them; a dry run lists them."""
         params = {"machine": machine, "match": match, "reason": reason, "actor": actor,
-                  "dry_run": dry_run or None, "spellings": spellings}
+                  "dry_run": dry_run, "spellings": spellings}
         total = Erasure(await self.call("order.forget", params, timeout=timeout))
         while total.cursor is not None:
             params["cursor"] = total.cursor

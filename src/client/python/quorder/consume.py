@@ -16,7 +16,7 @@ import signal
 from typing import Any, Awaitable, Callable, Dict, List, Optional, Set
 
 from . import clock
-from .errors import BadRequest, NotFound, QuorderError, Refused, UnknownOutcome
+from .errors import NotFound, QuorderError, Refused, UnknownOutcome
 from .methods import new_request_id
 from .pages import OUTAGE, Ask, is_mistake
 from .records import Event
@@ -195,17 +195,12 @@ class Worker:
                     raise
 
     async def read_lease_time(self) -> None:
-        try:
-            found = await self.ask("consumer.list", {"name": self.name, "skip_lag": True})
-        except BadRequest as error:
-            if error.details.get("field") != "skip_lag":  # Nodes before 0.5.0 reject it.
-                raise
-            found = await self.ask("consumer.list", {"name": self.name})
+        found = await self.ask("consumer.list", {"name": self.name, "skip_lag": True})
         self.lease_time = found["consumers"][0]["lease_ms"] / 1000
         self.read_concurrency(found["consumers"][0])
 
     def read_concurrency(self, answer: Dict[str, Any]) -> None:
-        wanted = answer.get("concurrency", 1)
+        wanted = answer["concurrency"]
         self.concurrency = min(wanted, self.max_concurrency or wanted)
 
     async def take(self, wait: Optional[float]) -> Optional[Dict[str, Any]]:

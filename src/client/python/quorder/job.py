@@ -20,7 +20,7 @@ def attempt_of(order: Order) -> int:
 
 class AsyncJob:
     """An order that AsyncClient.work() has taken. `order` is the order just after the take.
-    `attempt` counts from 1, and is always 1 below cluster level 10."""
+    `attempt` counts from 1."""
 
     def __init__(self, order: Order, lease: Lease) -> None:
         self.order = order

@@ -6,8 +6,7 @@ from typing import Any, AsyncIterator, Awaitable, Callable, Deque, Dict, Generic
 
 from . import clock
 from .core import ANY, LEADER
-from .errors import (BadRequest, NotLeader, Overloaded, ProtocolError, QuorderError, Timeout, Unavailable,
-                     Unreachable)
+from .errors import NotLeader, Overloaded, ProtocolError, QuorderError, Timeout, Unavailable, Unreachable
 from .records import Event, Order
 
 _log = logging.getLogger("quorder")
@@ -20,7 +19,6 @@ Ask = Callable[..., Awaitable[Any]]
 FEED_LIMIT = 1_000  # Events in one page.
 FEED_WAIT_MS = 5_000  # How long a node waits for an event; then the feed may ask another node.
 INDEX_PAUSE = 0.1  # Seconds between two requests for a page whose index is being built.
-SORTING = ("by", "at_least", "below", "prefix")
 OUTAGE = (NotLeader, Unavailable, Timeout, Overloaded, Unreachable, ProtocolError)
 
 
@@ -98,18 +96,10 @@ class Orders(Listing[Order]):
         self.timeout = timeout
         self.sleep = sleep
 
-    async def fetch_once(self) -> Any:
-        try:
-            return await super().fetch()
-        except BadRequest as error:
-            if error.details.get("field") in SORTING and "unknown parameter" in str(error):
-                error.args = (f"{error} The node is too old for `by`: upgrade all nodes to 0.9.0 or later.",)
-            raise
-
     async def fetch(self) -> Any:
         deadline = clock.now() + self.timeout
         while True:
-            page = await self.fetch_once()
+            page = await super().fetch()
             if page.get("complete", True) or not self.complete:
                 return page
             if clock.now() + INDEX_PAUSE >= deadline:

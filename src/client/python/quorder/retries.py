@@ -4,14 +4,12 @@ that it must await before it returns."""
 from typing import Any, Dict, Optional, Sequence
 
 from . import clock
-from .errors import BadRequest
 from .records import Order
 
 # All times are in seconds.
 DEFAULT_SCHEDULE = (1, 10, 60, 600)
 DELAYS_MAX, DELAY_MAX = 20, 604_800  # The protocol's limits for a schedule.
 DUE_MARGIN = 0.1  # Added to a delay, because the leader uses another clock.
-PROBE_INTERVAL = 60.0  # How long takes omit the schedule after the cluster has rejected it.
 PENDING_MAX = 10_000  # Further orders share one entry.
 
 
@@ -27,19 +25,9 @@ class Retries:
         self.failed = failed
         self.are_awaited = are_awaited and bool(self.schedule)
         self.pending: Dict[str, float] = {}  # The end of each backoff, by order id.
-        self.probe_at = clock.now()
 
     def take_params(self) -> Dict[str, Any]:
-        if clock.now() < self.probe_at:
-            return {}
         return {"failed": self.failed, "retry_ms": [round(1000 * delay) for delay in self.schedule]}
-
-    def fall_back(self, error: BadRequest) -> bool:
-        """Returns True if a cluster below level 10 has rejected take_params(), which then omits them."""
-        if error.details.get("field") not in ("failed", "retry_ms"):
-            return False
-        self.probe_at = clock.now() + PROBE_INTERVAL
-        return True
 
     def record_release(self, order_id: str, attempt: int, states: Sequence[str], event: str, to: str) -> None:
         """Notes that a job's own event has ended its lease. `states` are the names of the queue's state."""

@@ -118,8 +118,6 @@ class QueueWorker:
         try:
             result = await self.call(method, params, fence=fence, timeout=TAKE_TIMEOUT)
         except QuorderError as error:
-            if isinstance(error, BadRequest) and self.retries.fall_back(error):
-                return None
             if is_scanning(error):
                 self.outage_since = FOREVER
             elif not self.outlasts(error, began):
@@ -149,8 +147,6 @@ class QueueWorker:
     async def start(self) -> None:
         """Checks the right `read`, and that some version of the machine has each event."""
         latest = await self.read("machine.get", machine=self.machine)
-        if "events" not in latest:  # Nodes before 0.5.0 do not send them.
-            return
         named = {option: getattr(self.settings, option) for option in ("done", "failed", "heartbeat")}
         missing = set(named.values()) - {None, *latest["events"]}
         machines = (await self.read("machine.list"))["machines"] if missing else []
@@ -158,7 +154,7 @@ class QueueWorker:
                         for one in reversed(found["versions"])):
             if missing and version != latest["version"]:
                 older = await self.read("machine.get", machine=self.machine, version=version)
-                missing -= set(older.get("events", missing))
+                missing -= set(older["events"])
         for option, event in named.items():
             if event in missing:
                 raise BadRequest(f"`{option}` is invalid: the machine `{self.machine}` has no event "
@@ -191,10 +187,9 @@ class QueueWorker:
             return clock.now() < end
         self.breaker.record_start(is_trial)
         for order in orders:
-            released = partial(self.retries.record_release, order.id, attempt_of(order),
-                               taken.get("states", ()))
+            released = partial(self.retries.record_release, order.id, attempt_of(order), taken["states"])
             lease = Lease(self.call, order, fence, params["actor"], released)
-            task = asyncio.create_task(self.occupy_slot(order, lease, taken.get("retries", False)))
+            task = asyncio.create_task(self.occupy_slot(order, lease, taken["retries"]))
             self.busy.add(task)
             task.add_done_callback(self.free_slot)
         return True

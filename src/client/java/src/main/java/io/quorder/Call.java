@@ -151,7 +151,6 @@ final class Call<T> extends CompletableFuture<T> {
   void fail(Fault fault) {
     error =
         (fault.is("not_found") ? fault.naming(request.params()) : fault)
-            .advisingUpgrade(request.method)
             .toException()
             .withRequestIds(requestIds);
   }

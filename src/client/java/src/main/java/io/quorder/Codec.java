@@ -88,7 +88,7 @@ final class Codec {
     } else if (value instanceof Instant time) {
       out.packLong(Times.toMicros(time));
     } else if (value instanceof Enum<?> constant) {
-      out.packString(nameOf(constant));
+      out.packString(constant.name());
     } else if (value instanceof BigInteger integer) {
       if (integer.bitLength() > Long.SIZE) {
         throw new IllegalArgumentException("the integer is too large; use a String");
@@ -132,27 +132,6 @@ final class Codec {
       return "convert it to an Instant or a String";
     }
     return "use String, Long, Double, Boolean, Instant, List, Map or NamedValue";
-  }
-
-  /**
-   * Returns the string for an enum. The generated enums of release 0.2.0 have {@code value()}
-   * without {@link NamedValue}; their enclosing class identifies them.
-   */
-  private static String nameOf(Enum<?> constant) {
-    Class<?> type = constant.getDeclaringClass();
-    Class<?> machine = type.getEnclosingClass();
-    if (machine == null || !machine.getName().contains("Machine")) {
-      return constant.name();
-    }
-    try {
-      machine.getMethod("parseOrder", Order.class);
-      return (String) type.getMethod("value").invoke(constant);
-    } catch (NoSuchMethodException e) {
-      return constant.name();
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalArgumentException(
-          "cannot read " + type.getName() + "; pass its value(), or generate it again", e);
-    }
   }
 
   /** Java encodes half of a surrogate pair as "?", which would make different ids equal. */

@@ -8,7 +8,6 @@ import java.util.Objects;
 record Fault(int number, String code, String message, Map<String, Object> details) {
   static final String SCANNING = "scanning";
 
-  private static final List<String> SORTING = List.of("by", "at_least", "below", "prefix");
   private static final int FIRST_TEMPORARY = 300;
   private static final int FIRST_INTERNAL = 500;
 
@@ -147,15 +146,6 @@ record Fault(int number, String code, String message, Map<String, Object> detail
       return withMessage("The " + thing + " does not exist.");
     }
     return withMessage("The machine `" + params.get("machine") + "` has no " + thing + ".");
-  }
-
-  /** Adds the remedy to the error of a node that cannot sort by an attribute. */
-  Fault advisingUpgrade(String method) {
-    boolean isSorting = SORTING.contains(String.valueOf(details.get("field")));
-    return method.equals("order.list") && isSorting && message.contains("unknown parameter")
-        ? withMessage(
-            message + " The node is too old for `by`: upgrade all nodes to 0.9.0 or later.")
-        : this;
   }
 
   QuorderException toException() {

@@ -20,7 +20,7 @@ public final class Job {
 
   /**
    * Returns 1, plus the order's consecutive failures and timeouts in this queue. This is a lower
-   * bound, and always 1 below cluster level 10.
+   * bound.
    */
   public long attempt() {
     return lease.attempt();

@@ -19,9 +19,6 @@ record JobEvents(String done, String failed, String heartbeat, Object actor) {
    */
   void check(String machine, Function<Command, Fields> read) {
     Fields latest = read.apply(new Command("machine.get").with("machine", machine));
-    if (latest.isNil("events")) {
-      return; // Nodes before 0.5.0 do not list the events.
-    }
     Map<String, String> missing = new HashMap<>();
     missing.put("done", done);
     missing.put("failed", failed);
@@ -31,7 +28,7 @@ record JobEvents(String done, String failed, String heartbeat, Object actor) {
       Fields older =
           read.apply(new Command("machine.get").with("machine", machine).with("version", version));
       missing.values().removeAll(older.strings("events"));
-      if (missing.isEmpty() || older.isNil("events")) {
+      if (missing.isEmpty()) {
         return;
       }
     }

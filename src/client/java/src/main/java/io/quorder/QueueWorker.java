@@ -29,7 +29,7 @@ final class QueueWorker {
   /** The limit of the protocol for the orders of one take. */
   private static final int MAX_ORDERS = 100;
 
-  /** The response to a take. Below level 10, it has only the orders. */
+  /** The response to a take. */
   private record Taken(List<Order> orders, boolean areRetried, List<String> states) {
     static Taken of(Fields from) {
       return new Taken(
@@ -84,6 +84,7 @@ final class QueueWorker {
     long timeout = Math.min(MAX_CALL_MS, loop.timeoutOf(given).toMillis());
     take = given.within(Duration.ofMillis(timeout)).exempt();
     take.with("machine", machine).with("state", state).with("event", event);
+    retries.configure(take);
   }
 
   static boolean isOutage(QuorderException error, boolean hasBegun) {
@@ -194,7 +195,7 @@ final class QueueWorker {
     if (start < breaker.nextStart() && !loop.isClosed()) {
       return true; // A job has failed since awaitSlot().
     }
-    retries.configure(take.with("limit", isTrial ? 1 : Math.min(MAX_ORDERS, free)));
+    take.with("limit", isTrial ? 1 : Math.min(MAX_ORDERS, free));
     try {
       Call<Taken> call = loop.start(take, Taken::of, true);
       Taken taken = awaitTake(call);
@@ -209,7 +210,7 @@ final class QueueWorker {
       if (e instanceof UnavailableException busy && Fault.SCANNING.equals(busy.reason())) {
         outageSince = Clock.NEVER;
         await(() -> interrupts > 0, Clock.now() + OUTAGE_PAUSE_MS);
-      } else if (!retries.fallBack(e)) {
+      } else {
         outlast(e, start);
       }
     }

@@ -313,7 +313,7 @@ public final class QuorderClient implements AutoCloseable {
 
   /**
    * Iterates over the changes of a resource with counts, newest first. After the last one, {@link
-   * Pages#isComplete} is false if older changes are unknown. Needs cluster level 7.
+   * Pages#isComplete} is false if older changes are unknown.
    */
   public Pages<ResourceChange> resourceHistory(String kind, String name, ReadOptions options) {
     return Pages.listing(

@@ -12,9 +12,6 @@ final class Retries {
   /** Added to a delay, because the leader uses another clock. */
   private static final long DUE_MARGIN_MS = 100;
 
-  /** How long takes omit a schedule that was rejected. */
-  private static final long PROBE_INTERVAL_MS = 60_000;
-
   /** Further orders share one entry. */
   private static final int MAX_PENDING = 10_000;
 
@@ -24,8 +21,6 @@ final class Retries {
 
   /** The end of each backoff, by order id. Guarded by this. */
   private final Map<String, Long> pending = new HashMap<>();
-
-  private long probeAt;
 
   Retries(WorkOptions options, boolean hasIdleTimeout) {
     failed = options.failed;
@@ -39,18 +34,7 @@ final class Retries {
   }
 
   void configure(Command take) {
-    boolean omits = Clock.now() < probeAt;
-    take.with("failed", omits ? null : failed).with("retry_ms", omits ? null : schedule);
-  }
-
-  /** Returns whether a cluster below level 10 has rejected the schedule, which takes then omit. */
-  boolean fallBack(QuorderException error) {
-    if (error instanceof BadRequestException bad
-        && ("failed".equals(bad.field()) || "retry_ms".equals(bad.field()))) {
-      probeAt = Clock.now() + PROBE_INTERVAL_MS;
-      return true;
-    }
-    return false;
+    take.with("failed", failed).with("retry_ms", schedule);
   }
 
   synchronized boolean arePending() {

@@ -54,7 +54,7 @@ public final class WorkOptions extends Options<WorkOptions> {
   /**
    * An order's backoff after each failure; the last delay repeats. Accepts up to 20 delays of at
    * most 7 days, and none disables backoff. The default is 1 s, 10 s, 1 min and 10 min. Backoff
-   * needs cluster level 10, and a {@link #failed} that differs from {@link #done}.
+   * needs a {@link #failed} that differs from {@link #done}.
    */
   public WorkOptions retry(Duration... delays) {
     if (delays.length > MAX_DELAYS

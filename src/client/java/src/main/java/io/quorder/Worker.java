@@ -64,20 +64,8 @@ final class Worker {
   }
 
   private void readDefinition() {
-    try {
-      consumer = fetchConsumer(new Command("consumer.list").with("skip_lag", true));
-    } catch (BadRequestException e) {
-      if (!"skip_lag".equals(e.field())) { // Nodes before 0.5.0 reject it.
-        throw e;
-      }
-      consumer = fetchConsumer(new Command("consumer.list"));
-    }
-  }
-
-  private ConsumerInfo fetchConsumer(Command list) {
-    return loop.execute(
-        list.with("name", name).exempt(),
-        page -> page.objects("consumers", ConsumerInfo::of).get(0));
+    Command list = new Command("consumer.list").with("name", name).with("skip_lag", true).exempt();
+    consumer = loop.execute(list, page -> page.objects("consumers", ConsumerInfo::of).get(0));
   }
 
   /** Returns a lease with its events, or null after the idle timeout. */
@@ -146,7 +134,7 @@ final class Worker {
 
   private void process(Fields taken) {
     String id = taken.string("lease");
-    int concurrency = (int) taken.integer("concurrency"); // Missing before level 6.
+    int concurrency = (int) taken.integer("concurrency");
     long period = Math.max(1, consumer.lease().toMillis() / 3);
     Future<?> renewal =
         timer.scheduleWithFixedDelay(() -> renew(id), period, period, TimeUnit.MILLISECONDS);

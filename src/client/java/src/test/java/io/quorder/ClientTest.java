@@ -278,27 +278,18 @@ class ClientTest {
     assertEquals(due, Times.toInstant(Times.toMicros(due)));
   }
 
-  /** Has the members by which the client recognises the generated code of release 0.2.0. */
-  public static final class ReleasedMachine {
-    /** An enum without NamedValue. */
-    public enum Owner {
-      ANN_LEE;
+  private enum Owner implements NamedValue {
+    ANN_LEE;
 
-      public String value() {
-        return "ann-lee";
-      }
+    @Override
+    public String value() {
+      return "ann-lee";
     }
-
-    public static Order parseOrder(Order raw) {
-      return raw;
-    }
-
-    private ReleasedMachine() {}
   }
 
   @Test
   void valuesKeepTheirMeaningOrAreRejected() {
-    Map<String, Object> owner = Map.of("owner", ReleasedMachine.Owner.ANN_LEE);
+    Map<String, Object> owner = Map.of("owner", Owner.ANN_LEE);
     client.create("p", "parcel", owner);
     assertEquals("ann-lee", client.get("p").attributes().get("owner"));
     assertEquals(1, client.count("parcel", new CountOptions().match(owner)).total());

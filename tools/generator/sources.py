@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import copy
 import pathlib
 from typing import Any
 
@@ -16,16 +15,6 @@ import to_node
 import to_python
 from description import RESULTS, Description
 
-# No typed call of a client asks for these keys, so its released records need not grow.
-UNTYPED_KEYS = {"Receipt": "preview", "Event": "owners", "Hello": "has_owners_role"}
-
-
-def for_clients(description: Description) -> Description:
-    typed = copy.deepcopy(description)
-    for record, name in UNTYPED_KEYS.items():
-        typed.records[record].keys = [key for key in typed.records[record].keys if key.name != name]
-    return typed
-
 
 def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path, str]:
     description.check_errors(tables["errors"])
@@ -34,7 +23,7 @@ def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path
     found = {openapi.GATE / "schemas.json": openapi.schemas(with_gateway),
              time_keys.PATH: time_keys.source(with_gateway), **java_options.files(tables)}
     for language in (to_go.files, to_java.files, to_node.files, to_python.files):
-        found.update(language(for_clients(description), tables))
+        found.update(language(description, tables))
     return found
 
 

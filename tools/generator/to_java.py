@@ -25,10 +25,9 @@ RECORDS = {
     "Receipt": ["Receipt"], "Refusal": ["Refusal"], "Resource": ["Resource"], "Retention": ["KeepStatus"],
     "ResourceChange": ["ResourceChange"], "Status": ["Status"]}
 
-# The components with which each record was first released, and after each `|` those that a later release
-# added. Each of these constructors stays, and `equals` compares only the first group. In a record with
-# `fields`, which is the whole answer, other keys are methods. Otherwise they are further components.
-RELEASED = {
+# The first components of each record. In a record with `fields`, which is the whole response, other keys are
+# methods. Otherwise they are further components.
+COMPONENTS = {
     "Capacity": "capacity held",
     "Cause": "id seq",
     "Change": "action id address client",
@@ -36,19 +35,19 @@ RELEASED = {
     "Counts": "states total complete",
     "Deadline": "at event",
     "Digest": "index value",
-    "Erasure": "forgotten waiting erased personal waiting_orders | dry_run selected spellings",
+    "Erasure": "forgotten waiting erased personal waiting_orders dry_run selected spellings",
     "Event": "seq epoch id machine machine_version shard version event from to at actor reason request_id "
              "trace attributes attempt order fields",
     "FailedEvent": "seq id attempts error retry_at",
-    "Hazard": "kind orders examples reasons | consent",
+    "Hazard": "kind orders examples reasons consent",
     "Lease": "shard lease actor until",
     "Level": "capacity held capacity_change held_change",
-    "Machine": "machine version checksum source changed warnings | events",
+    "Machine": "machine version checksum source changed warnings events",
     "NotDone": "order event code",
     "Order": "id machine machine_version state version attributes created_at updated_at entered_at seq final "
-             "allowed deadline | hazards | attempt",
+             "allowed deadline hazards attempt",
     "OrderSnapshot": "state version attributes",
-    "Receipt": "id machine machine_version event from to version seq at epoch replayed chosen | hazards",
+    "Receipt": "id machine machine_version event from to version seq at epoch replayed chosen hazards",
     "Refusal": "at id event code details actor request_id",
     "Resource": "name capacity held available held_by",
     "ResourceChange": "seq at id machine event actor reason capacity held capacity_change held_change",
@@ -76,7 +75,7 @@ LISTS = {"string": "from.strings(%s)", "map": "from.maps(%s)", "duration": "from
          "integer": "from.integers(%s)", "time": "from.times(%s)"}
 BOXED = {"long": "Long", "boolean": "Boolean"}
 EMPTY = {"long": "0", "boolean": "false", "List": "List.of()", "Map": "Map.of()"}
-IMPORTS = ("java.time.Duration", "java.time.Instant", "java.util.List", "java.util.Map", "java.util.Objects")
+IMPORTS = ("java.time.Duration", "java.time.Instant", "java.util.List", "java.util.Map")
 
 
 @dataclass(frozen=True)
@@ -85,10 +84,9 @@ class Member:
     type: str
     read: str
     about: str
-    absent: str  # The value if the key is missing.
 
 
-FIELDS = Member("fields", "Map<String, Object>", "from.values()", "All keys, as the node sent them.", "")
+FIELDS = Member("fields", "Map<String, Object>", "from.values()", "All keys, as the node sent them.")
 
 
 def class_of(name: str) -> str:
@@ -125,7 +123,7 @@ def member(description: Description, record: str, key: Key) -> Member:
     if key.optional and absent in ("null", "0"):
         about += f" If it is missing: {absent}."
     return Member(RENAMED.get(key.name) or camel_case(key.name.removesuffix("_ms")), java,
-                  read.replace("%s", f'"{key.name}"'), about, absent)
+                  read.replace("%s", f'"{key.name}"'), about)
 
 
 def javadoc(indent: str, summary: str, tags: list[str]) -> str:
@@ -158,24 +156,6 @@ def declared(members: list[Member]) -> list[str]:
     return [f"{one.type} {one.name}" for one in members]
 
 
-def constructor(indent: str, name: str, components: list[Member], count: int) -> str:
-    values = [one.name if i < count else one.absent for i, one in enumerate(components)]
-    return (javadoc(indent, f"Creates a record without `{components[count].name}` and later components.", [])
-            + listed(indent, f"public {name}(", declared(components[:count]), ") {")
-            + listed(indent + "  ", "this(", values, ");") + f"{indent}}}\n")
-
-
-def equality(indent: str, name: str, components: list[Member], count: int) -> str:
-    """A record from a released constructor must still equal the one that a call returns."""
-    names = [one.name for one in components[:count]]
-    same = "".join(f"\n{indent}      && Objects.equals({one}, that.{one})" for one in names)
-    return (javadoc(indent, f"Ignores `{components[count].name}` and later components.", [])
-            + f"{indent}@Override\n{indent}public boolean equals(Object other) {{\n"
-            + f"{indent}  return other instanceof {name} that{same};\n{indent}}}\n\n"
-            + f"{indent}@Override\n{indent}public int hashCode() {{\n"
-            + listed(indent + "  ", "return Objects.hash(", names, ");") + f"{indent}}}\n")
-
-
 def accessor(indent: str, one: Member) -> str:
     return (javadoc(indent, one.about, []) + f"{indent}public {one.type} {one.name}() {{\n"
             f"{indent}  Fields from = new Fields(fields);\n{indent}  return {one.read};\n{indent}}}\n")
@@ -185,20 +165,14 @@ def java_record(description: Description, name: str, types: list[str], indent: s
     record = description.merged(types)
     keys = {key.name: key for key in record.keys if key.name not in OMITTED}
     members = {key.name: member(description, name, key) for key in keys.values()}
-    groups = [group.split() for group in RELEASED.get(name, " ".join(keys)).split("|")]
-    components = [FIELDS if key == "fields" else members.pop(key) for group in groups for key in group]
+    components = [FIELDS if key == "fields" else members.pop(key) for key in COMPONENTS.get(name, "").split()]
     methods = list(members.values()) if FIELDS in components else []
     components += [one for one in members.values() if one not in methods]
 
     inner = indent + "  "
-    counts = [sum(map(len, groups[:i + 1])) for i in range(len(groups))]
-    parts = [constructor(inner, name, components, count) for count in counts if count < len(components)]
-    parts.append(f"{inner}static {name} of(Fields from) {{\n"
-                 + listed(inner + "  ", f"return new {name}(", [one.read for one in components], ");")
-                 + f"{inner}}}\n")
-    parts += [accessor(inner, one) for one in methods]
-    if counts[0] < len(components):
-        parts.append(equality(inner, name, components, counts[0]))
+    parts = [f"{inner}static {name} of(Fields from) {{\n"
+             + listed(inner + "  ", f"return new {name}(", [one.read for one in components], ");")
+             + f"{inner}}}\n", *(accessor(inner, one) for one in methods)]
     used = dict.fromkeys(one for key in keys.values() for one in key.type.names())
     parts += [java_record(description, class_of(one), [one], inner) for one in used
               if one in description.records and one not in AS_MAPS and class_of(one) not in RECORDS]

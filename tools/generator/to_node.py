@@ -26,11 +26,9 @@ IN_TYPESCRIPT = {
     "string": "string", "int": "number", "time": "number", "bool": "boolean", "bin": "Uint8Array",
     "nil": "null", "attributes": "{ [name: string]: Stored }", "map": "{ [key: string]: unknown }",
     "outcome": "OperationResult", "Nothing": "Record<string, never>",
-    "choice": "string"}  # Released programs were compiled with this type; the value can be a list or a map.
-# The released types of these keys differ from their description.
+    "choice": "string | string[] | { [name: string]: number }"}
+# These types are narrower than their description.
 KEY_TYPES = {
-    "Hello.limits": "{ [name: string]: unknown }",
-    "invalid_transition.from": "string", "resource_taken.held_by": "string",
     "invalid_attribute.why": "'missing' | 'type' | 'enum' | 'immutable' | 'not_accepted' | 'undeclared' | "
                              "'has' | 'min' | 'max'"}
 # The types of the parameters in the table of methods.

@@ -23,26 +23,25 @@ IN_PYTHON = {"string": "str", "int": "int", "time": "int", "bool": "bool", "bin"
 
 # The following exceptions preserve the released classes of errors; a new error or key needs none.
 ERROR_NAMES = {"protocol": "ProtocolError"}
-ERROR_TYPES = {"held_by": "str"}
-PROPERTIES = {"roles": "Optional[Sequence[str]]", "when": "Optional[str]"}  # None if the key is missing.
+PROPERTIES = {"roles": "Sequence[str] | None", "when": "str | None"}  # None if the key is missing.
 
 
 def python_type(kind: Type) -> str:
     if kind.form == "name":
-        return IN_PYTHON.get(kind.name, "Dict[str, Any]")
+        return IN_PYTHON.get(kind.name, "dict[str, Any]")
     assert kind.form != "any" or kind.parts[1] == NIL, kind
     inner = python_type(kind.parts[0])
-    return {"list": f"List[{inner}]", "map": f"Dict[str, {inner}]", "any": f"Optional[{inner}]"}[kind.form]
+    return {"list": f"list[{inner}]", "map": f"dict[str, {inner}]", "any": f"{inner} | None"}[kind.form]
 
 
 def docstring(text: str, indent: str) -> str:
     return wrapped(f'"""{text}"""', indent, indent)
 
 
-def python_field(description: Description, key: Key, kind: str | None = None) -> str:
-    kind, about = kind or python_type(key.type), with_nil_as("None", key.about)
-    if key.optional and kind != "Any" and not kind.startswith("Optional"):
-        kind = f"Optional[{kind}]"
+def python_field(description: Description, key: Key) -> str:
+    kind, about = python_type(key.type), with_nil_as("None", key.about)
+    if key.optional and kind != "Any" and not kind.endswith("| None"):
+        kind += " | None"
     for name in key.type.names():
         if name in description.records:
             about += " Keys: " + ", ".join(one.name for one in description.records[name].keys) + "."
@@ -68,7 +67,7 @@ def error_field(description: Description, key: Key) -> str:
     if key.optional or keyword.iskeyword(key.name):  # A missing key raises AttributeError.
         read = f'details.get("{key.name}")' if key.optional else f'details["{key.name}"]'
         return wrapped(f"{read}: {with_nil_as('None', key.about)}", "    # ", "    # ")
-    return python_field(description, key, ERROR_TYPES.get(key.name))
+    return python_field(description, key)
 
 
 def error_class(description: Description, error: Error) -> str:

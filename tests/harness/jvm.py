@@ -54,7 +54,7 @@ def classpath():
 
 
 def javac(into, *sources):
-    harness.run(["javac", *(f"-J{one}" for one in FRUGAL), "--release", "17", "-Xlint:all,-path",
+    harness.run(["javac", *(f"-J{one}" for one in FRUGAL), "--release", "25", "-Xlint:all,-path",
                  "-Werror", "-cp", classpath(), "-d", into, *sources], check=True)
 
 

@@ -1,10 +1,8 @@
 """Replaces the generated blocks of files that also have hand-written parts."""
 
-from __future__ import annotations
-
 import pathlib
 import re
-from typing import Callable
+from collections.abc import Callable
 
 # A block is between two comment lines, in the syntax of its file: "generated: NAME [ARGUMENT]" and "end".
 BLOCK = re.compile(r"^( *(?:<!--|//|#) generated: (\w+) ?([\w.]*).*\n)"

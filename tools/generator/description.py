@@ -1,11 +1,10 @@
 """Reads the description of results and errors (src/wire/*.txt), and compares values with it."""
 
-from __future__ import annotations
-
 import pathlib
 import re
+from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
-from typing import Any, Iterator
+from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 RESULTS = ROOT / "src" / "wire" / "results.txt"

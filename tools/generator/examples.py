@@ -1,7 +1,5 @@
 """Formats the answers of a real node as examples for the manual."""
 
-from __future__ import annotations
-
 import json
 import re
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Programs read an object, change a setting, and write the object back. If a new k
 name of a parameter, these programs begin to send that parameter without any change to their code.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from description import RESULTS, Description

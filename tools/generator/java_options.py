@@ -1,7 +1,5 @@
 """Generates the setters of the Java client's options from the parameters of the methods."""
 
-from __future__ import annotations
-
 import pathlib
 from typing import Any
 

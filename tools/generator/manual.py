@@ -1,7 +1,5 @@
 """Makes the generated parts of the manual's reference. Its examples are the answers of a real node."""
 
-from __future__ import annotations
-
 import pathlib
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Generates tools/gate/schemas.json, the schemas of the gateway's /openapi.json."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any

@@ -1,7 +1,5 @@
 """Generates the references for operators: quorderctl, settings, metrics and log events."""
 
-from __future__ import annotations
-
 import collections
 import pathlib
 import re

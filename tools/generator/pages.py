@@ -1,11 +1,10 @@
 """Generates the blocks of the manual's reference pages and of include/PROTOCOL.md."""
 
-from __future__ import annotations
-
 import os
 import pathlib
 import re
-from typing import Any, Iterable, Iterator
+from collections.abc import Iterable, Iterator
+from typing import Any
 
 import blocks
 import examples

@@ -1,7 +1,5 @@
 """Runs the programs of the build in QUORDER_BUILD, or else build/release."""
 
-from __future__ import annotations
-
 import json
 import os
 import pathlib

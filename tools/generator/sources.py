@@ -1,7 +1,5 @@
 """Makes the generated source files of the clients and the tools."""
 
-from __future__ import annotations
-
 import pathlib
 from typing import Any
 

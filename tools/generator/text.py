@@ -1,7 +1,5 @@
 """Formats names and comments in generated code."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 

@@ -1,7 +1,5 @@
 """Generates tools/common/time_keys.c, the table from which the tools know which keys are times."""
 
-from __future__ import annotations
-
 import re
 
 from description import ROOT, Description, Type

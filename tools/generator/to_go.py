@@ -1,7 +1,5 @@
 """Generates the methods, results and error codes of the client for Go, formatted as gofmt would."""
 
-from __future__ import annotations
-
 import pathlib
 import re
 import textwrap

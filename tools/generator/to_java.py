@@ -3,8 +3,6 @@
 The layout is that of google-java-format, which the client's linter demands.
 """
 
-from __future__ import annotations
-
 import pathlib
 import re
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Generates the methods, results and errors of the client for Node.js."""
 
-from __future__ import annotations
-
 import pathlib
 import re
 from typing import Any

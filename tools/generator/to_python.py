@@ -1,7 +1,5 @@
 """Generates the methods, results and errors of the client for Python."""
 
-from __future__ import annotations
-
 import keyword
 import pathlib
 import textwrap

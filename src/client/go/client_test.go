@@ -219,9 +219,9 @@ func TestErrors(t *testing.T) {
 	is(t, errOf(q.Create(ctx, "p", "parcel", quorder.Attributes{"name": strings.Repeat("x", 1<<20)})), quorder.ErrBadRequest)
 	is(t, q.Call(ctx, "feed.subscribe", nil, nil), quorder.ErrBadRequest)
 
-	var e *quorder.Error
 	_, err := q.AtomicBatch(ctx, []quorder.Operation{quorder.CreateOp("p", "parcel", nil), quorder.SendOp("p", "fly", nil)})
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*quorder.Error](err)
+	if !ok {
 		t.Fatal(err)
 	}
 	equal(t, []any{e.Index, e.Allowed, len(e.RequestIDs)}, []any{1, []string{"drop", "scan"}, 1})
@@ -239,11 +239,9 @@ func TestMoreCallsAndItemsThanFitAtOnce(t *testing.T) {
 	var calls sync.WaitGroup
 	for i := range ids {
 		ids[i] = fmt.Sprint("p-", i)
-		calls.Add(1)
-		go func() {
-			defer calls.Done()
+		calls.Go(func() {
 			is(t, errOf(q.Create(ctx, ids[i], "parcel", quorder.Attributes{"owner": "o", "name": "n"})), nil)
-		}()
+		})
 	}
 	calls.Wait()
 	equal(t, len(all(q.Orders(ctx, "parcel"))), len(ids))

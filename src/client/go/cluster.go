@@ -75,11 +75,9 @@ func (cl *cluster) close() {
 }
 
 func (cl *cluster) spawn(task func()) {
-	cl.tasks.Add(1)
-	go func() {
-		defer cl.tasks.Done()
+	cl.tasks.Go(func() {
 		task()
-	}()
+	})
 }
 
 // add starts to connect to an address. The caller holds the mutex.

@@ -214,12 +214,12 @@ func (w *worker) report(ctx context.Context, id string, finished []*Delivery) er
 	for {
 		p, owners := doneParams(finished)
 		err := w.client.invoke(ctx, "consumer.done", append(p, Option{"name", w.name}, Option{"lease", id}, inLoop), nil)
-		var e *Error
+		e, ok := errors.AsType[*Error](err)
 		switch {
 		case isOutage(err):
 			w.log.Warn("quorder: results may not be stored, so events may be redelivered", "error", err)
 			return nil
-		case !errors.As(err, &e) || e.Outcome != ErrRefused:
+		case !ok || e.Outcome != ErrRefused:
 			return err
 		case e.Code == ErrNotFound && (e.What == "lease" || e.What == "consumer"):
 			return errLeaseLost

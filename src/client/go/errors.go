@@ -155,14 +155,14 @@ func (e *Error) nameMissing(sent params) {
 
 // isScanning reports whether a healthy leader needs more time to search the queue of a take.
 func isScanning(err error) bool {
-	var e *Error
-	return errors.As(err, &e) && e.Code == ErrUnavailable && e.Details["reason"] == "scanning"
+	e, ok := errors.AsType[*Error](err)
+	return ok && e.Code == ErrUnavailable && e.Details["reason"] == "scanning"
 }
 
 // isOutage reports whether a call has ended only because the cluster could not answer in time.
 func isOutage(err error) bool {
-	var e *Error
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*Error](err)
+	if !ok {
 		return false
 	}
 	switch e.Code {

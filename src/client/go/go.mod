@@ -1,6 +1,6 @@
 module quorder.example/quorder
 
-go 1.23
+go 1.27
 
 require github.com/vmihailenco/msgpack/v5 v5.4.1
 

@@ -30,8 +30,22 @@ type Receipt struct {
 	Replayed bool `json:"replayed"`
 	// With `first_of`: the value that was set, which is a string, a list or a map of counts.
 	Chosen any `json:"chosen,omitempty"`
+	// Only from `order.transition` with `dry_run`. A dry run changes nothing, so no event is stored
+	// under the receipt's `seq`.
+	Preview *Preview `json:"preview,omitempty"`
 	// Only from `order.amend` with `explain`, unless it is a retry.
 	Hazards []Hazard `json:"hazards,omitempty"`
+}
+
+// Preview is the changes that an event would make.
+type Preview struct {
+	// The order after the event.
+	Order Order `json:"order"`
+	// The event itself, and then its effects on other orders.
+	Events []Event `json:"events"`
+	// The number of effects missing from `events`, because the principal may not use their machines or
+	// they do not fit into the message.
+	Omitted int64 `json:"omitted"`
 }
 
 // Order is an order, in its current state or an earlier one.
@@ -126,6 +140,9 @@ type Event struct {
 	// The new stock levels of each counted resource whose capacity or held amount the event has
 	// changed.
 	Levels map[string]map[string]Level `json:"levels,omitempty"`
+	// Maps each of the order's owners after the event to the names of the event's attributes that this
+	// owner may see. Only in a subscription whose principal has an owner's role.
+	Owners map[string][]string `json:"owners,omitempty"`
 	// Only with `owners`: the actors that no longer own the order because of this event, if any.
 	FormerOwners []string `json:"former_owners,omitempty"`
 	// True if `levels`, and possibly `resources` or `not_done`, were omitted so that the event fits

@@ -11,7 +11,7 @@ import (
 
 func deliveries(orders string) (events []*Delivery) {
 	for i, id := range orders {
-		events = append(events, &Delivery{Event: Event{Seq: int64(i), ID: string(id)}})
+		events = append(events, &Delivery{Seq: int64(i), ID: string(id)})
 	}
 	return events
 }

@@ -106,11 +106,9 @@ func TestAJobSendsFromManyGoroutines(t *testing.T) {
 	is(t, cook(ctx, q, func(ctx context.Context, job *quorder.Job) (quorder.Attributes, error) {
 		var group sync.WaitGroup
 		for i := range senders {
-			group.Add(1)
-			go func() {
-				defer group.Done()
+			group.Go(func() {
 				is(t, errOf(job.Send(ctx, "note", quorder.Attributes{"tray": fmt.Sprint(i)})), nil)
-			}()
+			})
 		}
 		group.Wait()
 		return nil, nil

@@ -22,7 +22,7 @@ pytestmark = [pytest.mark.step("packages"), pytest.mark.needs("go")]
 
 CLIENT = ROOT / "src" / "client" / "go"
 README = (CLIENT / "README.md").read_text()
-MACHINE = ROOT / "cluster" / "machines" / "order@3.yaml"
+MACHINE = harness.definition("order")
 TYPES = ROOT / "tests/system/generate"
 ENUMS = awkward.definitions()["enums.yaml"]
 

@@ -21,7 +21,7 @@ from system.generate import awkward
 pytestmark = [pytest.mark.step("java"), pytest.mark.needs("java")]
 
 README = (jvm.PROJECT / "README.md").read_text()
-MACHINE = ROOT / "cluster" / "machines" / "order@3.yaml"
+MACHINE = harness.definition("order")
 TYPES = ROOT / "tests/system/generate"
 ENUMS = awkward.definitions()["enums.yaml"]
 TYPES_TEST = """class TypesTest {
@@ -31,10 +31,8 @@ TYPES_TEST = """class TypesTest {
   }
 }
 """
-# CI's Java is too old to warn about Unsafe, so this program pretends to run on a newer one.
-ON_JAVA_25 = """class OnJava25 {
+PRINTS_BUFFER = """class PrintsBuffer {
   public static void main(String[] args) throws Exception {
-    System.setProperty("java.specification.version", "25");
     First.main(args);
     System.out.println(org.msgpack.core.buffer.MessageBuffer.allocate(1).getClass().getSimpleName());
   }
@@ -46,7 +44,7 @@ POM = """<project xmlns="http://maven.apache.org/POM/4.0.0">
   <artifactId>service</artifactId>
   <version>1</version>
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
   <dependencies>
@@ -96,7 +94,7 @@ class Installation(harness.Test):
                                   plugins="".join(f"<plugin>{one}</plugin>" for one in plugins)),
             "machines/order.yaml": MACHINE.read_text(),
             "src/main/java/First.java": jvm.EXAMPLES[0].read_text(),
-            "src/main/java/OnJava25.java": ON_JAVA_25,
+            "src/main/java/PrintsBuffer.java": PRINTS_BUFFER,
             **{path.name: path.read_text() for path in TYPES.glob("*.yaml")},
             "enums.yaml": ENUMS,
             "src/test/java/ParcelTest.java": (TYPES / "programs" / "ParcelTest.java").read_text(),
@@ -117,7 +115,7 @@ class Installation(harness.Test):
         self.assertEqual([pathlib.Path(jar).parts[-3] for jar in libraries.split(":")],
                          ["quorder", "msgpack-core"])
         # MessageBufferU is the buffer that works without Unsafe.
-        for program, last_line in ("First", ""), ("OnJava25", "MessageBufferU\n"):
+        for program, last_line in ("First", ""), ("PrintsBuffer", "MessageBufferU\n"):
             done = harness.run(
                 ["java", *jvm.FRUGAL, "-cp", f"{service}/target/classes:{libraries}", program], text=True,
                 env=dict(os.environ, QUORDER_ENDPOINTS=self.cluster.address(1)), capture_output=True,

@@ -1,15 +1,15 @@
 """
 Goal: the Python client can be installed and used as its README describes.
-Method: pip installs the client into empty directories, once from a copy of its folder and once from a git
-URL. It uses Debian's packages and no package index. The first program of the README runs twice with each
-installation, and must print the output that the README shows.
+Method: pip installs the client into empty directories, from a copy of its folder and from a git URL. Only the
+README's commands use a package index. The first program of the README runs twice with each installation, and
+must print the output that the README shows.
 """
 
-import importlib.util
 import os
 import pathlib
 import re
 import shutil
+import sys
 import unittest
 
 import pytest
@@ -21,7 +21,7 @@ pytestmark = pytest.mark.step("packages")
 
 PACKAGE = ROOT / "src" / "client" / "python"
 PAGE = (PACKAGE / "README.md").read_text()
-WITHOUT_INDEX = re.search(r"Without an index.*?```\n(.*?)```", PAGE, re.S).group(1)
+INSTALLATION = re.search(r"## Install.*?```\n(.*?)```", PAGE, re.S).group(1)
 PROGRAMS = re.findall(r"```python\n(.*?)```", PAGE, re.S)
 ENDPOINTS = "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403"
 
@@ -41,7 +41,7 @@ class Checks(unittest.TestCase):
 
 
 class Installed(harness.Test):
-    machines = ((ROOT / "cluster" / "machines" / "order.yaml").read_text(),)
+    machines = (harness.definition("order").read_text(),)
 
     @classmethod
     def setUpClass(cls):
@@ -56,12 +56,12 @@ class Installed(harness.Test):
     def install(self, what, name):
         """Installs the package and returns the directory for PYTHONPATH."""
         prefix = self.cluster.directory / name
-        run("/usr/bin/python3", "-m", "pip", "install", "--no-index", "--no-build-isolation",
+        run(sys.executable, "-m", "pip", "install", "--no-index", "--no-build-isolation",
             "--no-warn-script-location", "--prefix", prefix, what, cwd="/")
         found = list(prefix.rglob("quorder/py.typed"))
         self.assertEqual(len(found), 1)
         (metadata,) = prefix.rglob("quorder-*.dist-info/METADATA")
-        self.assertIn("Classifier: License :: OSI Approved :: Apache Software License", metadata.read_text())
+        self.assertIn("License-Expression: Apache-2.0", metadata.read_text())
         return found[0].parent.parent
 
     def check(self, path, order):
@@ -70,7 +70,7 @@ class Installed(harness.Test):
         program = PROGRAMS[0].replace(ENDPOINTS, ",".join(self.cluster.addresses())).replace("o-7", order)
         self.assertNotEqual(program, PROGRAMS[0])
         for _ in range(2):
-            told = run("/usr/bin/python3", "-c", program, cwd=path,
+            told = run(sys.executable, "-c", program, cwd=path,
                        env={"PATH": os.environ["PATH"], "PYTHONPATH": str(path)})
             for line in told.splitlines():
                 self.assertIn(f"`{line}`", PAGE)
@@ -79,9 +79,8 @@ class Installed(harness.Test):
     def test_from_the_folder(self):
         self.check(self.install(self.source / "src" / "client" / "python", "folder"), "o-folder")
 
-    @unittest.skipUnless(importlib.util.find_spec("ensurepip"), "python3-venv is not installed")
-    def test_without_an_index(self):
-        run("sh", "-ec", WITHOUT_INDEX, cwd=self.source)
+    def test_with_the_commands_of_the_readme(self):
+        run("sh", "-ec", INSTALLATION, cwd=self.source)
         [found] = (self.source / "build" / "env").rglob("quorder/py.typed")
         self.check(found.parent.parent, "o-venv")
 

@@ -58,8 +58,7 @@ class Examples(harness.Test):
         """Runs the command from the first comment of the example, with other endpoints."""
         root = harness.ROOT
         with self.cluster.client(self.rng) as client:
-            client.call("machine.put", source=(
-                root / "cluster" / "machines" / "marketplace@3.yaml").read_text())
+            client.call("machine.put", source=harness.definition("marketplace").read_text())
         header = (root / "src" / "client" / "c" / "examples" / "move_order.c").read_text()
         line = next(line for line in header.splitlines() if line.startswith(" *     move_order "))
         words = line.split()[3:]

@@ -46,7 +46,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Notify:
-    machines = ((ROOT / "cluster" / "machines" / "order@2.yaml").read_text(),)
+    machines = (harness.definition("order@2").read_text(),)
 
     def test_each_shipped_order_has_one_message(self):
         provider = Provider()

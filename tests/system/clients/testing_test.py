@@ -22,7 +22,7 @@ import harness
 import quorder
 from harness import ROOT
 
-ORDER = ROOT / "cluster" / "machines" / "order.yaml"
+ORDER = harness.definition("order@1")
 START = datetime(2026, 1, 1, tzinfo=timezone.utc)
 SALE = {"customer_id": "c", "total_cents": 1, "currency": "EUR"}
 PLAIN = {"ca_file": "", "token": ""}  # Overrides the environment of setUp().
@@ -160,7 +160,7 @@ class Testing(unittest.TestCase):
                 with self.assertRaises(quorder.Unreachable):
                     await q.consume("mail", None, wait=0.3)
                 self.assertFalse(feed.done() or worker.done())
-                # Since Python 3.12, `async with` would wait for the client's connection to end.
+                # `async with` would wait for the client's connection to end.
                 with contextlib.closing(await asyncio.start_server(serve, sock=port)):
                     self.assertEqual([(await one).id for one in (other, feed, events.get())], ["o-1"] * 3)
                     worker.cancel()

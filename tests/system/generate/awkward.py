@@ -48,6 +48,7 @@ def definitions():
     """Returns the sources by the names of their files."""
     short = {"A": {}, "B": {"final": True}}, {"go": {"from": "A", "to": "B"}}
     every_type = {f"{kind}-{i}": {"type": kind, "required": i == 0} for kind in TYPES for i in range(2)}
+    every_type = {"list": {"type": "list"}, "dict": {"type": "map"}, **every_type}
     enums = {one: {"type": "enum", "values": NAMES if one == "class" else ["a", "A"]} for one in NAMES}
     return {
         "awkward.yaml": chain("awkward", {one: {"type": "string"} for one in NAMES}),

@@ -53,9 +53,8 @@ class Project(unittest.TestCase):
             (self.folder / name).write_text(source)
         packages = {"machines": ["parcel.yaml", "till.yaml", "till@2.yaml", "till@3.yaml", *sources],
                     "first": ["meal.yaml"], "second": ["meal.yaml", "meal@2.yaml"]}
-        # Each version of a machine needs a package of its own, and so do the folders of the examples.
-        for path in sorted((ROOT / "cluster" / "machines").rglob("*.yaml")):
-            packages.setdefault(f"shipped_{path.parent.name}{path.stem.partition('@')[2]}", []).append(path)
+        for path in sorted((ROOT / "cluster" / "definitions").rglob("*.yaml")):
+            packages.setdefault(f"shipped_{path.parent.name}", []).append(path)
         for package, files in packages.items():
             self.call(BUILD / "tools" / "ctl" / "quorderctl", "machine", "generate", *files,
                       "--language", language, "--out", package, "--package", package)
@@ -125,7 +124,7 @@ class Java(Project):
         self.generate("java", "ParcelTest.java", "Wrong.java", "Kitchen.java")
         self.rename("Kitchen.java", "Stale.java", "Fixed.java")
         classpath = f"{jvm.classpath()}:classes"
-        javac = ("javac", *(f"-J{one}" for one in jvm.FRUGAL), "--release", "17", "-encoding", "ascii",
+        javac = ("javac", *(f"-J{one}" for one in jvm.FRUGAL), "--release", "25", "-encoding", "ascii",
                  "-Xlint:all,-path", "-Werror", "-cp", classpath, "-d", "classes")
         self.call(*javac, "ParcelTest.java", "Kitchen.java", "Fixed.java", *self.folder.glob("*/*.java"))
         self.assert_distinct(self.folder / "classes" / "machines")
@@ -163,7 +162,7 @@ class Python(Project):
         python = self.home / "env" / "bin" / "python"
         self.call(python, "-m", "pip", "install", "--no-index", "--no-build-isolation",
                   f"{self.repository('src/client/python')}#subdirectory=src/client/python")
-        output = self.call("mypy", "--strict", "--python-version", "3.9", "--python-executable", python,
+        output = self.call("mypy", "--strict", "--python-executable", python,
                            "--explicit-package-bases", "--cache-dir", "/dev/null", ".", status=(1,))
         self.assert_rejected(output, "wrong.py", "stale.py")
         self.call(python, "-c", "\n".join(f"import {path.parent.name}.{path.stem}"

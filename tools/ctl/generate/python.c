@@ -17,6 +17,7 @@ static const char reserved_functions[] =
     KEYWORDS TYPE_NAMES "all dataclass dict get_args get_order isinstance list parse_order "
                         "property timedelta timezone tuple type";
 static const char reserved_attributes[] = KEYWORDS TYPE_NAMES "client id self";
+/* Includes names that are no longer imported, so that regenerated types keep their names. */
 static const char reserved_types[] =
     "Any Attributes Callable Dict Enum False Final List Literal Mapping None Optional Order "
     "OverflowError Protocol Sequence State True Tuple TypeVar Union Unknown ValueError ABSENT "
@@ -37,10 +38,10 @@ static const struct {
     [MACHINE_NUMBER] = {"float", "float", "float"},
     [MACHINE_BOOLEAN] = {"bool", "bool", "bool"},
     [MACHINE_TIMESTAMP] = {"datetime", "datetime", "datetime"},
-    [MACHINE_LIST] = {"list", "List[Any]", "Union[List[Any], Tuple[Any, ...]]"},
-    [MACHINE_MAP] = {"dict", "Dict[str, Any]", "Dict[str, Any]"},
-    [MACHINE_COUNTS] = {"_COUNTS", "Dict[str, int]", "Dict[str, int]"},
-    [MACHINE_AMOUNTS] = {"_COUNTS", "Dict[str, int]", "Dict[str, int]"},
+    [MACHINE_LIST] = {"list", "list[Any]", "list[Any] | tuple[Any, ...]"},
+    [MACHINE_MAP] = {"dict", "dict[str, Any]", "dict[str, Any]"},
+    [MACHINE_COUNTS] = {"_COUNTS", "dict[str, int]", "dict[str, int]"},
+    [MACHINE_AMOUNTS] = {"_COUNTS", "dict[str, int]", "dict[str, int]"},
 };
 
 static const struct {
@@ -60,16 +61,14 @@ static const struct {
 enum { OPTIONS_COUNT = sizeof options / sizeof options[0] };
 
 static const char imports[] =
-    "\nimport inspect as _inspect  # noqa: F401\n"
-    "import typing as _typing  # noqa: F401\n"
+    "\nimport builtins as _builtins  # noqa: F401\n"
+    "import inspect as _inspect  # noqa: F401\n"
+    "from collections import abc as _abc  # noqa: F401\n"
+    "from collections.abc import Callable, Mapping, Sequence  # noqa: F401\n"
     "from dataclasses import dataclass, field as _field  # noqa: F401\n"
     "from datetime import datetime, timedelta, timezone\n"
     "from enum import Enum\n"
-    "from typing import (  # noqa: F401\n"
-    "    Any, Callable, Dict, Final, List, Literal, Mapping, Optional, Protocol, Sequence, Tuple, "
-    "TypeVar, Union,\n"
-    "    get_args,\n"
-    ")\n"
+    "from typing import Any, Final, Literal, Protocol, cast as _cast, get_args  # noqa: F401\n"
     "\nimport quorder\n";
 
 static const char classes[] =
@@ -87,24 +86,22 @@ static const char classes[] =
     "    ABSENT = 0\n"
     "\n\n# Leaves an attribute unchanged, where None would remove it.\n"
     "ABSENT: Final = _Absent.ABSENT\n"
-    "\n_Result = TypeVar(\"_Result\", covariant=True)\n"
-    "\n\nclass _Client(Protocol[_Result]):\n"
+    "\n\nclass _Client[_Result](Protocol):\n"
     "    \"\"\"A quorder.Client, which returns a Receipt, or an AsyncClient, which returns a "
     "coroutine.\"\"\"\n"
     "\n    @property\n    def create(self) -> Callable[..., _Result]: ...\n"
     "\n    @property\n    def send(self) -> Callable[..., _Result]: ...\n";
 
 static const char reading[] =
-    "\n\ndef get_order(client: quorder.Client, id: str, /, **options: Any) -> Union[Order, "
-    "Unknown]:\n"
+    "\n\ndef get_order(client: quorder.Client, id: str, /, **options: Any) -> Order | Unknown:\n"
     "    \"\"\"Reads an order, with the options of Client.get().\"\"\"\n"
     "    return parse_order(client.get(id, **options))\n"
-    "\n\ndef parse_order(raw: quorder.Order) -> Union[Order, Unknown]:\n"
+    "\n\ndef parse_order(raw: quorder.Order) -> Order | Unknown:\n"
     "    \"\"\"Converts an order from any call of a client.\"\"\"\n";
 
 static const char checking[] =
-    "\n\ndef _parse(raw: quorder.Order, state: Any, held: Mapping[str, Any]) -> Union[Order, "
-    "Unknown]:\n"
+    "\n\ndef _parse(raw: quorder.Order, state: Any, held: Mapping[str, Any]) -> Order | "
+    "Unknown:\n"
     "    if raw.machine != MACHINE or state not in _HAS or None in [held.get(name) for name in "
     "_HAS[state]]:\n"
     "        return Unknown(raw.id, raw.version, raw)\n"
@@ -116,9 +113,9 @@ static const char helpers[] =
     "    except ValueError:\n"
     "        return Unknown(raw.id, raw.version, raw)\n"
     "    return Order(raw.id, raw.version, state, attributes, raw)\n"
-    "\n\ndef _present(attributes: Dict[str, Any]) -> Dict[str, Any]:\n"
+    "\n\ndef _present(attributes: dict[str, Any]) -> dict[str, Any]:\n"
     "    return {name: value for name, value in attributes.items() if value is not ABSENT}\n"
-    "\n\ndef _operation(op: str, id: str, attributes: Any = None, **more: Any) -> Dict[str, Any]:\n"
+    "\n\ndef _operation(op: str, id: str, attributes: Any = None, **more: Any) -> dict[str, Any]:\n"
     "    fields = {\"op\": op, \"id\": id, \"attributes\": attributes or None, **more}\n"
     "    return {name: value for name, value in fields.items() if value is not None}\n"
     "\n\ndef _convert(value: Any, kind: object) -> Any:\n"
@@ -139,10 +136,10 @@ static const char helpers[] =
     "datetime.min).replace(tzinfo=timezone.utc)\n"
     "    raise ValueError(value)\n"
     "\n\n_COUNTS: Final = object()\n"
-    "_HAS: Dict[str, List[str]] = {\n";
+    "_HAS: dict[str, list[str]] = {\n";
 
 static const char translating[] =
-    "\n\ndef _translate(raw: quorder.Order) -> Tuple[Any, Dict[str, Any]]:\n"
+    "\n\ndef _translate(raw: quorder.Order) -> tuple[Any, dict[str, Any]]:\n"
     "    \"\"\"Returns the state and the attributes under the names of this version.\"\"\"\n"
     "    held = dict(raw.attributes)\n"
     "    for first, last, old, name, values in _RENAMES:\n"
@@ -150,14 +147,12 @@ static const char translating[] =
     "        if first <= raw.machine_version <= last and value is not None:\n"
     "            held[name] = values.get(value, value) if isinstance(value, str) else value\n"
     "    return _FINAL_STATES.get(raw.state, raw.state) if raw.final else raw.state, held\n"
-    "\n\n_RENAMES: List[Tuple[int, int, str, str, Dict[str, str]]] = [\n";
+    "\n\n_RENAMES: list[tuple[int, int, str, str, dict[str, str]]] = [\n";
 
 /* $0: Job, $1: AsyncJob, $2: an expression for the attributes of `raw` under their present names.
  * Imports and private names begin with `_`, so that no name of the definition hides them. */
 static const char jobs[] =
-    "_End = TypeVar(\"_End\", covariant=True)\n"
-    "_Sent = TypeVar(\"_Sent\")\n"
-    "\n\nclass _Worker(Protocol[_Result, _End]):\n"
+    "\n\nclass _Worker[_Result, _End](Protocol):\n"
     "    @property\n"
     "    def send(self) -> Callable[..., _Result]: ...\n"
     "\n    @property\n"
@@ -165,8 +160,8 @@ static const char jobs[] =
     "\n\n@dataclass\n"
     "class _Event:\n"
     "    name: str\n"
-    "    attributes: Dict[str, Any]\n"
-    "\n\nclass _Job(_typing.Generic[_Result]):\n"
+    "    attributes: dict[str, Any]\n"
+    "\n\nclass _Job[_Result]:\n"
     "    \"\"\"Like the client's job, but with a typed order and typed events.\"\"\"\n"
     "\n    def __init__(self, job: Any) -> None:\n"
     "        raw = job.order\n"
@@ -183,10 +178,12 @@ static const char jobs[] =
     "        return bool(self._job.lost)\n"
     "\n    def send(self, event: _Event, /, **options: Any) -> _Result:\n"
     "        attributes = _for_job(self._job, event)\n"
-    "        return _typing.cast(_Result, self._job.send(event.name, attributes, **options))\n"
+    "        return _cast(_Result, self._job.send(event.name, attributes, **options))\n"
     "\n\n$0 = _Job[quorder.Receipt]\n"
-    "$1 = _Job[_typing.Coroutine[Any, Any, quorder.Receipt]]\n"
-    "_Handler = Callable[[_Job[_Result]], Union[_Sent, None, _typing.Awaitable[Optional[_Sent]]]]\n"
+    "$1 = _Job[_abc.Coroutine[Any, Any, quorder.Receipt]]\n"
+    "type _Handler[_Result, _Sent] = Callable[[_Job[_Result]], _Sent | _abc.Awaitable[_Sent | "
+    "None] "
+    "| None]\n"
     "\n\ndef _adapt(handler: Any, done: str) -> Any:\n"
     "    \"\"\"Returns a handler for the client, which runs only async functions on its event "
     "loop.\"\"\"\n"
@@ -207,7 +204,7 @@ static const char jobs[] =
     "    return call_async if is_async else call\n";
 
 static const char old_names[] =
-    "\n\ndef _for_job(job: Any, event: _Event) -> Dict[str, Any]:\n"
+    "\n\ndef _for_job(job: Any, event: _Event) -> dict[str, Any]:\n"
     "    \"\"\"Returns the event's attributes with the names and enum values of the taken order's "
     "version.\"\"\"\n"
     "    sent = dict(event.attributes)\n"
@@ -216,8 +213,8 @@ static const char old_names[] =
     "            value = sent.pop(name)\n"
     "            sent[old] = values.get(value, value) if isinstance(value, str) else value\n"
     "    return sent\n"
-    "\n\ndef _work(client: _Worker[_Result, _End], state: str, *arguments: Any, **options: Any) -> "
-    "_End:\n"
+    "\n\ndef _work[_End](client: _Worker[Any, _End], state: str, *arguments: Any, **options: Any) "
+    "-> _End:\n"
     "    \"\"\"Uses the state's previous name if the cluster does not have this version "
     "yet.\"\"\"\n"
     "    def fall_back(error: quorder.NotFound) -> Any:\n"
@@ -233,19 +230,19 @@ static const char old_names[] =
     "        end: Any = client.work(MACHINE, state, *arguments, **options)\n"
     "    except quorder.NotFound as error:\n"
     "        end = fall_back(error)\n"
-    "    return _typing.cast(_End, finish(end) if _inspect.isawaitable(end) else end)\n";
+    "    return _cast(_End, finish(end) if _inspect.isawaitable(end) else end)\n";
 
 /* $0: the function, $1: the handler's result, $2: the event. */
 static const char worker[] =
-    "\n\ndef $0(\n"
+    "\n\ndef $0[_Result, _End](\n"
     "    client: _Worker[_Result, _End],\n"
     "    state: State,\n"
     "    event: _EventName,\n"
     "    handler: _Handler[_Result, $1],\n"
     "    /,\n"
     "    *,\n"
-    "    failed: Optional[_EventName] = None,\n"
-    "    heartbeat: Optional[_EventName] = None,\n"
+    "    failed: _EventName | None = None,\n"
+    "    heartbeat: _EventName | None = None,\n"
     "    **options: Any,\n"
     ") -> _End:\n"
     "    \"\"\"Calls the client's work() with a typed handler, and with the event $2 as "
@@ -265,6 +262,19 @@ emit_literal(struct writer *writer, const char *name, const char *const *values,
     emit(writer, "\n%s = Literal[\n    ", name);
     emit_names(writer, values, count, "\"", ",\n    ");
     emit(writer, ",\n]\n");
+}
+
+/* Reports whether a field of Attributes hides a generic type, as `list` hides `list[Any]`. */
+static bool
+is_hidden(const struct module *module, const char *type)
+{
+    for (uint32_t i = 0; i < module->model->attributes_count; i++) {
+        size_t size = strlen(module->attributes[i]);
+        if (strncmp(type, module->attributes[i], size) == 0 && type[size] == '[') {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void
@@ -287,8 +297,8 @@ emit_types(const struct module *module)
         const struct model_attribute *attribute = &model->attributes[i];
         const char *type =
             module->enums[i] != NULL ? module->enums[i] : types[attribute->type].read;
-        emit(writer, attribute->always ? "    %s: %s" : "    %s: Optional[%s]",
-             module->attributes[i], type);
+        emit(writer, "    %s: %s%s%s", module->attributes[i],
+             is_hidden(module, type) ? "_builtins." : "", type, attribute->always ? "" : " | None");
         /* Every class has the method `mro`, which would become the default of the field. */
         emit(writer, "%s\n", strcmp(module->attributes[i], "mro") == 0 ? " = _field()" : "");
     }
@@ -306,9 +316,9 @@ emit_parameters(const struct module *module, const struct model_function *functi
         if (mandatory && function->uses[i] == USE_MANDATORY) {
             emit(module->writer, "%s%s: %s,\n", indent, name, type);
         } else if (!mandatory && function->uses[i] == USE_OPTIONAL) {
-            emit(module->writer, "%s%s: Optional[%s] = None,\n", indent, name, type);
+            emit(module->writer, "%s%s: %s | None = None,\n", indent, name, type);
         } else if (!mandatory && function->uses[i] == USE_REMOVABLE) {
-            emit(module->writer, "%s%s: Union[%s, None, _Absent] = ABSENT,\n", indent, name, type);
+            emit(module->writer, "%s%s: %s | _Absent | None = ABSENT,\n", indent, name, type);
         }
     }
 }
@@ -361,18 +371,18 @@ emit_function(const struct module *module, const struct model_function *function
                              ? "MACHINE"
                              : arena_format(&writer->arena, "\"%s\"", function->event);
     int capital = toupper(function->summary[0]);
-    emit(writer, "\n\ndef %s(\n%s    id: str,\n    /,\n    *,\n", name,
-         is_operation ? "" : "    client: _Client[_Result],\n");
+    emit(writer, "\n\ndef %s%s    id: str,\n    /,\n    *,\n", name,
+         is_operation ? "(\n" : "[_Result](\n    client: _Client[_Result],\n");
     emit_parameters(module, function, true, "    ");
     emit_parameters(module, function, false, "    ");
     for (uint32_t i = 0; i < OPTIONS_COUNT; i++) {
         if (option_names[i] != NULL) {
-            emit(writer, "    %s: Optional[%s] = None,\n", option_names[i], options[i].type);
+            emit(writer, "    %s: %s | None = None,\n", option_names[i], options[i].type);
         }
     }
     if (is_operation) {
         emit(writer,
-             ") -> Dict[str, Any]:\n    \"\"\"Returns an operation for a batch that %s\"\"\"\n"
+             ") -> dict[str, Any]:\n    \"\"\"Returns an operation for a batch that %s\"\"\"\n"
              "    return _operation(\n        \"%s\",\n        id,\n",
              function->summary, function->event == NULL ? "create" : "transition");
     } else {
@@ -413,7 +423,7 @@ emit_renames(struct writer *writer, const struct model *model)
 {
     emit(writer, "%s", translating);
     emit_rename_rows(writer, model->renames, model->renames_count);
-    emit(writer, "]\n_FINAL_STATES: Dict[str, str] = {");
+    emit(writer, "]\n_FINAL_STATES: dict[str, str] = {");
     emit_mappings(writer, model->final_states, "\"", "\": \"", "\"");
     emit(writer, "}\n");
 }
@@ -481,12 +491,12 @@ emit_workers(const struct module *module, struct scope *type_scope, struct scope
     const struct name_form worker_form = {.style = STYLE_SNAKE, .prefix = "work_then_"};
     const char **results = scope_add_all(type_scope, class_form, events, count);
     const char **workers = scope_add_all(functions, worker_form, events, count);
-    emit(writer, "_OLD_STATES: Dict[str, str] = {");
+    emit(writer, "_OLD_STATES: dict[str, str] = {");
     emit_mappings(writer, model->old_states, "\"", "\": \"", "\"");
     emit(writer, "}\n");
-    emit(writer, "_PREVIOUS_STATES: Dict[str, str] = {");
+    emit(writer, "_PREVIOUS_STATES: dict[str, str] = {");
     emit_mappings(writer, model->previous_states, "\"", "\": \"", "\"");
-    emit(writer, "}\n_SENT_RENAMES: List[Tuple[int, int, str, str, Dict[str, str]]] = [\n");
+    emit(writer, "}\n_SENT_RENAMES: list[tuple[int, int, str, str, dict[str, str]]] = [\n");
     emit_rename_rows(writer, model->sent_renames, model->sent_renames_count);
     emit(writer, "]\n");
     emit_literal(writer, "_EventName", events + first, count - first);

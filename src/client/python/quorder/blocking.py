@@ -7,8 +7,8 @@ import weakref
 from concurrent.futures import Future
 from functools import partial, wraps
 from operator import attrgetter
-from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Dict, Generic, Iterator, Optional, Sequence, Set,
-                    TypeVar)
+from typing import (Any, Callable, Concatenate, Coroutine, Dict, Generic, Iterator, Optional, ParamSpec,
+                    Sequence, Set, TypeVar)
 
 from .client import DEFAULT_ENDPOINTS, AsyncClient, Attributes, Endpoints, Match
 from .core import Fence
@@ -21,11 +21,7 @@ from .records import Event
 from .session import Session
 from .work import QueueWorker
 
-if TYPE_CHECKING:
-    from typing_extensions import Concatenate, ParamSpec
-
-    P = ParamSpec("P")
-
+P = ParamSpec("P")
 T = TypeVar("T")
 
 # pylint: disable=protected-access
@@ -137,6 +133,7 @@ class _Direct(AsyncClient):
         if session := self._sessions.get(os.getpid()):  # Another thread may have created it meanwhile.
             session.close()
 
+    # pylint: disable-next=inconsistent-return-statements
     async def _call(self, method: str, params: Dict[str, Any], *, to: Optional[str] = None,
                     timeout: Optional[float] = None, is_limited: bool = True,
                     fence: Optional[Fence] = None) -> Any:
@@ -193,6 +190,7 @@ class _OnLoop(AsyncClient):
     def _running_workers(self) -> Set[QueueWorker]:
         return self._direct.session().workers
 
+    # pylint: disable-next=inconsistent-return-statements
     async def _call(self, method: str, params: Dict[str, Any], *, to: Optional[str] = None,
                     timeout: Optional[float] = None, is_limited: bool = True,
                     fence: Optional[Fence] = None) -> Any:

@@ -1,19 +1,18 @@
 """Lets tasks wait for a condition, with time limits that also work while Python's clock is frozen."""
 
 import asyncio
-from typing import Any, Callable, Coroutine, Optional, Set, TypeVar
+from collections.abc import Callable, Coroutine
+from typing import Any
 
 from . import clock
 from .core import FOREVER
-
-T = TypeVar("T")
 
 
 class Changes:
     """Code that changes the value of a condition must call notify(). For one event loop."""
 
     def __init__(self) -> None:
-        self.waiters: Set[asyncio.Event] = set()
+        self.waiters: set[asyncio.Event] = set()
 
     def notify(self, _: object = None) -> None:
         for waiter in self.waiters:
@@ -35,8 +34,8 @@ class Changes:
                     timer.cancel()
         return True
 
-    async def run_unless(self, condition: Callable[[], object], call: Coroutine[Any, Any, T],
-                         until: float = FOREVER) -> Optional[T]:
+    async def run_unless[T](self, condition: Callable[[], object], call: Coroutine[Any, Any, T],
+                            until: float = FOREVER) -> T | None:
         """Returns the result of `call`. If the condition or the time `until` comes first, cancels the call
         and returns None."""
         task = asyncio.create_task(call)

@@ -5,11 +5,11 @@ import asyncio
 import contextlib
 import threading
 import time
+from collections.abc import Callable
 from functools import partial
 from types import BuiltinFunctionType
-from typing import Callable, Union
 
-Timer = Union[asyncio.TimerHandle, threading.Timer]
+type Timer = asyncio.TimerHandle | threading.Timer
 
 # freezegun replaces time.monotonic in all modules, but neither clock_gettime nor the function in a partial.
 now: Callable[[], float] = (partial(time.clock_gettime, time.CLOCK_MONOTONIC)

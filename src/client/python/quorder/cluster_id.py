@@ -7,7 +7,8 @@ endpoints, and if two ids differ, the client sends no request at all.
 """
 
 import logging
-from typing import TYPE_CHECKING, Any, List, Sequence
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from .core import Node
@@ -24,12 +25,12 @@ class ClusterId:
         self.value = expected
         self.is_expected = self.is_settled = bool(expected)
         self.source = ""  # The node that has reported `value`.
-        self.awaited: "List[Node]" = []  # The first request waits for these endpoints until `wait_until`.
+        self.awaited: list[Node] = []  # The first request waits for these endpoints until `wait_until`.
         self.wait_until = 0.0
         self.conflict = ""  # Names the two clusters of the endpoints.
         self.has_warned = False
 
-    def check(self, node: "Node", hello: Any, nodes: "Sequence[Node]", now: float) -> str:
+    def check(self, node: Node, hello: Any, nodes: Sequence[Node], now: float) -> str:
         """Handles the answer to hello. If the node belongs to another cluster, returns a message."""
         reported = hello["cluster_id"]
         if not self.is_expected and not self.source:
@@ -54,7 +55,7 @@ class ClusterId:
             self.is_settled = now >= self.wait_until or all(one.ready or one.failures for one in self.awaited)
         return self.is_settled
 
-    def rejection(self, candidates: "Sequence[Node]") -> str:
+    def rejection(self, candidates: Sequence[Node]) -> str:
         """Returns why a call for one of these nodes must fail at once, or ""."""
         if self.is_expected and candidates and all(one.other_cluster for one in candidates):
             return candidates[0].other_cluster

@@ -51,10 +51,9 @@ def is_shutdown(error: BaseException) -> bool:
 
 
 def is_cancellation(error: BaseException) -> bool:
-    """A handler also raises CancelledError if it has awaited another task that was cancelled. Only Python
-    3.11 and later can tell the two apart."""
-    cancelling = getattr(asyncio.current_task(), "cancelling", lambda: True)
-    return isinstance(error, asyncio.CancelledError) and bool(cancelling())
+    """A handler also raises CancelledError if it has awaited another task that was cancelled."""
+    task = asyncio.current_task()
+    return isinstance(error, asyncio.CancelledError) and (task is None or task.cancelling() > 0)
 
 
 def _operations_of(result: Any) -> Any:

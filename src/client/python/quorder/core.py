@@ -605,7 +605,7 @@ class Core:
             for address in hello.get("members", ()):
                 self.find_node(address)
 
-    def received(self, node: Node, data: bytes) -> None:
+    def received(self, node: Node, data: bytes | memoryview) -> None:
         node.heard_at = self.now
         try:
             for msgid, error, result in node.messages.feed(data):

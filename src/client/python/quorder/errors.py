@@ -92,7 +92,7 @@ class Forbidden(Refused):
     needs: str
 
     @property
-    def roles(self) -> Optional[Sequence[str]]:
+    def roles(self) -> Sequence[str] | None:
         """If `needs` is "role": the principal needs one of these roles."""
         return self.details.get("roles")
 
@@ -121,10 +121,10 @@ class InvalidTransition(Refused):
     number, code = 202, "invalid_transition"
     # details["from"]: The state of the order; None for a creation.
     event: str  # The refused event.
-    allowed: List[str]  # The events that the state accepts.
+    allowed: list[str]  # The events that the state accepts.
 
     @property
-    def when(self) -> Optional[str]:
+    def when(self) -> str | None:
         """If the condition of the event was false: that condition."""
         return self.details.get("when")
 
@@ -170,7 +170,7 @@ class ResourceTaken(Refused):
 
     number, code = 207, "resource_taken"
     resource: str  # The kind and name of the resource.
-    held_by: str  # The id of an order that holds it; None if its capacity is 0.
+    held_by: str | None  # The id of an order that holds it; None if its capacity is 0.
 
 
 class Insufficient(Refused):
@@ -205,7 +205,7 @@ class NotLeader(Failed):
     """The node is not the leader, and cannot forward the request now."""
 
     number, code = 300, "not_leader"
-    leader: Optional[str]  # The address of the leader, if the node knows it.
+    leader: str | None  # The address of the leader, if the node knows it.
 
 
 class Unavailable(Failed):

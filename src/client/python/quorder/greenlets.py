@@ -7,10 +7,11 @@ import os
 import select
 import sys
 from asyncio.events import _set_running_loop
-from typing import Any, Dict, Iterator, Set, Tuple
+from collections.abc import Iterator
+from typing import Any
 
-_loops: Dict[Any, asyncio.AbstractEventLoop] = {}  # By greenlet.
-_inherited: Set[Any] = set()
+_loops: dict[Any, asyncio.AbstractEventLoop] = {}  # By greenlet.
+_inherited: set[Any] = set()
 
 
 def is_patched() -> bool:
@@ -32,7 +33,7 @@ class _Tracer:
     def __init__(self, previous: Any) -> None:
         self.previous = previous
 
-    def __call__(self, event: str, greenlets: Tuple[Any, Any]) -> None:
+    def __call__(self, event: str, greenlets: tuple[Any, Any]) -> None:
         origin, target = greenlets
         if origin in _loops or target in _loops:
             _set_running_loop(_loops.get(target))

@@ -3,26 +3,25 @@
 import asyncio
 import contextlib
 import queue
+from collections.abc import Callable, Coroutine
 from concurrent.futures import Future
 from functools import partial
-from typing import Any, Callable, Coroutine, Optional, Set, Tuple, TypeVar
+from typing import Any
 
 from .consume import is_shutdown
 from .records import Event
 
-T = TypeVar("T")
 
-
-class Submitted(Future[T]):
+class Submitted[T](Future[T]):
     """The future of Client.submit(). An ordinary one would run its callbacks on the event loop."""
 
-    def __init__(self, call: "Future[T]", run_callback: Callable[..., None]) -> None:
+    def __init__(self, call: Future[T], run_callback: Callable[..., None]) -> None:
         super().__init__()
-        self._call: "Optional[Future[T]]" = call
+        self._call: Future[T] | None = call
         self._run_callback = run_callback
         call.add_done_callback(self._complete)
 
-    def _complete(self, call: "Future[T]") -> None:
+    def _complete(self, call: Future[T]) -> None:
         self._call = None  # Breaks a reference cycle.
         if call.cancelled():
             super().cancel()
@@ -36,7 +35,7 @@ class Submitted(Future[T]):
         call = self._call
         return call.cancel() if call else self.cancelled()
 
-    def add_done_callback(self, fn: "Callable[[Future[T]], object]") -> None:
+    def add_done_callback(self, fn: Callable[[Future[T]], object]) -> None:
         super().add_done_callback(partial(self._run_callback, fn))
 
 
@@ -45,12 +44,12 @@ class Handoff:
     use the client. Meanwhile the event loop renews this worker's lease on the events, so that no other worker
     gets them."""
 
-    def __init__(self, handler: Callable[[Event], Any], awaited: "Set[asyncio.Future[Any]]") -> None:
+    def __init__(self, handler: Callable[[Event], Any], awaited: set[asyncio.Future[Any]]) -> None:
         self._handler = handler
         self._awaited = awaited
         # Each item is an event and the future for its result. None means that consume() has ended.
-        self._events: "queue.SimpleQueue[Optional[Tuple[Event, asyncio.Future[Any]]]]" = queue.SimpleQueue()
-        self.fatal: Optional[BaseException] = None  # The handler's last error that is no Exception.
+        self._events: queue.SimpleQueue[tuple[Event, asyncio.Future[Any]] | None] = queue.SimpleQueue()
+        self.fatal: BaseException | None = None  # The handler's last error that is no Exception.
 
     async def handle(self, event: Event) -> Any:
         """Called on the event loop: passes an event to run(), and waits for the result of the handler."""
@@ -74,7 +73,7 @@ class Handoff:
         """Calls the handler for each event that handle() passes in, until consume() has ended."""
         for event, future in iter(self._events.get, None):
             result = None
-            error: Optional[BaseException] = None
+            error: BaseException | None = None
             try:
                 result = self._handler(event)
             except Exception as raised:  # pylint: disable=broad-exception-caught
@@ -88,7 +87,7 @@ class Handoff:
             del event, future, error  # Avoids a reference cycle: the error's traceback refers to this frame.
 
     @staticmethod
-    def _complete(future: "asyncio.Future[Any]", result: Any, error: Optional[BaseException]) -> None:
+    def _complete(future: asyncio.Future[Any], result: Any, error: BaseException | None) -> None:
         if future.done():
             return  # Cancelled.
         if isinstance(error, StopIteration):  # A future does not accept this exception.

@@ -5,8 +5,9 @@ import contextlib
 import inspect
 import queue
 import threading
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
-from typing import Any, Callable, Mapping, Optional, Sequence, Tuple
+from typing import Any
 
 from . import clock
 from .core import FOREVER
@@ -32,12 +33,12 @@ class AsyncJob:
         """True if the job has lost its lease. Its result is then ignored, so the handler should stop."""
         return self._lease.is_lost
 
-    async def send(self, event: str, /, attributes: Optional[Mapping[str, Any]] = None, *,
-                   first_of: Optional[Mapping[str, Sequence[Any]]] = None,
-                   expect_version: Optional[int] = None, expect_state: Optional[str] = None,
-                   actor: Optional[str] = None, reason: Optional[str] = None,
-                   request_id: Optional[str] = None, trace: Optional[str] = None,
-                   timeout: Optional[float] = None, **more: Any) -> Receipt:
+    async def send(self, event: str, /, attributes: Mapping[str, Any] | None = None, *,
+                   first_of: Mapping[str, Sequence[Any]] | None = None,
+                   expect_version: int | None = None, expect_state: str | None = None,
+                   actor: str | None = None, reason: str | None = None,
+                   request_id: str | None = None, trace: str | None = None,
+                   timeout: float | None = None, **more: Any) -> Receipt:
         """Sends an event to the job's order like the client's send(), but needs no `expect_version`.
         Raises VersionConflict if the job has lost its lease. Without `timeout`, it waits during an outage for
         as long as the lease holds. If the event moves the order to another state, nothing more is sent."""
@@ -56,7 +57,7 @@ class Runner:
         self.handler = handler
         self.is_async = any(map(inspect.iscoroutinefunction, (handler, getattr(handler, "__call__"))))
         # None ends a thread.
-        self.calls: "queue.SimpleQueue[Optional[Callable[[], None]]]" = queue.SimpleQueue()
+        self.calls: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
         self.threads = self.busy = 0
 
     async def run(self, job: AsyncJob) -> Any:
@@ -80,7 +81,7 @@ class Runner:
         for call in iter(self.calls.get, None):
             call()
 
-    def call(self, job: AsyncJob, outcome: "asyncio.Future[Tuple[Any, Optional[BaseException]]]") -> None:
+    def call(self, job: AsyncJob, outcome: asyncio.Future[tuple[Any, BaseException | None]]) -> None:
         result, error = None, None
         try:
             result = self.handler(job)

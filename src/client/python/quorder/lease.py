@@ -7,8 +7,9 @@ is known to hold. After a conflict, the order's history shows whether the events
 import asyncio
 import contextlib
 import logging
+from collections.abc import Callable
 from functools import partial
-from typing import Any, Callable, Dict, Optional
+from typing import Any
 
 from . import clock
 from .changes import Changes
@@ -38,7 +39,7 @@ class Lease:
     """`is_lost` and `is_over` are both false while the lease holds. After an edit, only `is_lost` is true,
     because the order is still in its state. If the job has ended the lease itself, only `is_over` is true."""
 
-    def __init__(self, call: Ask, order: Order, fence: Fence, actor: Optional[str],
+    def __init__(self, call: Ask, order: Order, fence: Fence, actor: str | None,
                  on_release: Callable[[str, str], None]) -> None:
         self.call = call
         self.order_id = order.id
@@ -49,7 +50,7 @@ class Lease:
         self.is_lost = self.is_over = False
         self.version, self.state = order.version, order.state  # After the last event that was examined.
         self.prefix = new_request_id()[:24]  # Marks the job's own events in the history.
-        self.expected: Dict[str, int] = {}  # For each request id from the handler: its `expect_version`.
+        self.expected: dict[str, int] = {}  # For each request id from the handler: its `expect_version`.
         self.taken = clock.now()
         self.taken_at = order.updated_at  # The same moment by the cluster's clock.
         self.deadline = self.deadline_of(order)
@@ -86,12 +87,12 @@ class Lease:
 
     # -- Requests ----------------------------------------------------------------------------------
 
-    async def ask(self, method: str, params: Dict[str, Any], until: float = FOREVER) -> Any:
+    async def ask(self, method: str, params: dict[str, Any], until: float = FOREVER) -> Any:
         """Repeats a request about the order during an outage, but only until the lease has ended for good."""
         params = dict(params, id=self.order_id)
 
         async def repeat() -> Any:
-            unknown: Optional[QuorderError] = None  # A later failure does not settle an unknown outcome.
+            unknown: QuorderError | None = None  # A later failure does not settle an unknown outcome.
             while True:
                 timeout = until - clock.now() if until < FOREVER else None
                 try:
@@ -121,7 +122,7 @@ class Lease:
             self.lose("the order was removed")
         raise self.conflict()
 
-    async def send(self, params: Dict[str, Any], until: float = FOREVER, after_edit: bool = False) -> Receipt:
+    async def send(self, params: dict[str, Any], until: float = FOREVER, after_edit: bool = False) -> Receipt:
         """Sends an event while the lease holds. Raises VersionConflict if it does not."""
         may_send = self.is_edited if after_edit else self.is_held
         given, wanted = params.get("request_id"), params.get("expect_version")
@@ -166,7 +167,7 @@ class Lease:
                 return True
         return False
 
-    def advance(self, event: Dict[str, Any], is_own: bool) -> None:
+    def advance(self, event: dict[str, Any], is_own: bool) -> None:
         """Applies an event or a receipt to the lease."""
         if self.is_over or event["version"] <= self.version:
             return
@@ -222,7 +223,7 @@ class Lease:
         self.changes.notify()
         return order
 
-    async def keep(self, heartbeat: Optional[str], failed: Optional[str]) -> None:
+    async def keep(self, heartbeat: str | None, failed: str | None) -> None:
         """Sends the heartbeats. After an edit, returns the order to its queue."""
         with contextlib.suppress(Closed, WrongCluster):  # The worker reports these.
             if heartbeat:
@@ -243,7 +244,7 @@ class Lease:
                              "order to %s", self.order_id, receipt.to)
                 self.is_lost = True
 
-    async def try_send(self, params: Dict[str, Any], after_edit: bool = False) -> Optional[Receipt]:
+    async def try_send(self, params: dict[str, Any], after_edit: bool = False) -> Receipt | None:
         """Sends an event whose refusal is only logged."""
         try:
             return await self.send(params, after_edit=after_edit)

@@ -1,7 +1,8 @@
 """Decides how a method of the protocol is sent: whether it has an effect, and with which request ids."""
 
 import os
-from typing import Any, Dict, List, Mapping, Tuple
+from collections.abc import Mapping
+from typing import Any
 
 from .errors import BadRequest
 from .wire import PARAMS_MAX
@@ -98,7 +99,7 @@ def check_call(method: str, params: Mapping[str, Any]) -> None:
                          {"field": "params", "limit": PARAMS_MAX})
 
 
-def add_request_ids(repeat: str, params: Dict[str, Any]) -> List[str]:
+def add_request_ids(repeat: str, params: dict[str, Any]) -> list[str]:
     """Adds the missing request ids of a write to `params`. Returns the ids by which the cluster recognises a
     repeat."""
     if repeat == "batch_request" and not params.get("atomic"):
@@ -111,7 +112,7 @@ def add_request_ids(repeat: str, params: Dict[str, Any]) -> List[str]:
     return [params[key]] if key in params else []
 
 
-def scoped_ids(repeat: str, params: Mapping[str, Any]) -> List[Tuple[str, str]]:
+def scoped_ids(repeat: str, params: Mapping[str, Any]) -> list[tuple[str, str]]:
     """Returns each request id of a write together with the order or consumer to which it belongs. The values
     become strings, because the node has not checked their types yet."""
     if repeat == "order_request":

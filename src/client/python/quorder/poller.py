@@ -15,7 +15,8 @@ import select
 import socket
 import threading
 from collections import deque
-from typing import Any, Callable, Deque, Dict, List, Optional, Sequence, Set, Tuple
+from collections.abc import Callable, Sequence
+from typing import Any
 
 from . import clock, greenlets, sockets
 from .core import Call, Core
@@ -33,14 +34,14 @@ READS_MAX = 64  # From one socket in catch_up().
 
 _IN, _OUT = getattr(select, "POLLIN", 1), getattr(select, "POLLOUT", 4)
 
-Events = Sequence[Tuple[int, int]]
+Events = Sequence[tuple[int, int]]
 
 
 class _Select:
     """Replaces select.poll(), which Windows does not have."""
 
     def __init__(self) -> None:
-        self.masks: Dict[int, int] = {}
+        self.masks: dict[int, int] = {}
         self.register = self.masks.__setitem__
 
     def poll(self, timeout_ms: float) -> Events:
@@ -55,9 +56,9 @@ class Waiter:
     """An event for which one thread waits in Poller.wait()."""
 
     is_done = False
-    bell: Optional[Any] = None  # A lock whose release wakes the thread. A single caller needs none.
+    bell: Any | None = None  # A lock whose release wakes the thread. A single caller needs none.
 
-    def finish(self, _result: Any = None, _error: Optional[QuorderError] = None) -> None:
+    def finish(self, _result: Any = None, _error: QuorderError | None = None) -> None:
         self.is_done = True
         if self.bell is not None:
             self.wake()
@@ -85,25 +86,25 @@ class Poller:
         self.has_greenlets = greenlets.is_patched()
         self.is_inherited = False  # This is the copy in a forked child.
         self.main_thread = threading.main_thread().ident
-        self.apart: Set[int] = set()  # The threads in run_apart().
+        self.apart: set[int] = set()  # The threads in run_apart().
         # Any thread may change these three, with atomic operations.
-        self.inbox: Deque[Tuple[Callable[..., None], Tuple[Any, ...]]] = deque()
-        self.waiters: Dict[int, Waiter] = {}  # By thread.
+        self.inbox: deque[tuple[Callable[..., None], tuple[Any, ...]]] = deque()
+        self.waiters: dict[int, Waiter] = {}  # By thread.
         self.is_polling = False  # The owner reads the inbox only after a byte on `pipe`.
-        self.pipe: List[socket.socket] = []
+        self.pipe: list[socket.socket] = []
         self.pipe_lock = threading.RLock()  # Keeps the pipe open during a write.
         self.lock = threading.Lock()  # Guards the following fields. It is free while serve() polls.
         self.core = Core(settings.addresses, lambda node: Stream(self, node), settings.name,
                          settings.connect_timeout, settings.cluster, settings.security.reread_token)
-        self.owner: Optional[Waiter] = None
-        self.streams: Set[Stream] = set()
+        self.owner: Waiter | None = None
+        self.streams: set[Stream] = set()
         self.buffer = memoryview(bytearray(sockets.READ_BYTES))
-        self.by_number: Dict[int, Stream] = {}
+        self.by_number: dict[int, Stream] = {}
         self.watched: Any = None  # A poll object for the streams. None after a change.
         self.watching_thread = 0  # Threads cannot share a poll object.
         self.is_closed = False
 
-    def sibling(self) -> "Poller":
+    def sibling(self) -> Poller:
         """Returns a poller without connections that knows this one's cluster, epoch and writes in doubt."""
         known, settings = self.core.cluster_id, self.settings
         other = Poller(settings._replace(cluster=known.value) if known.is_settled else settings)

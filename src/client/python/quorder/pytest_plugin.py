@@ -5,7 +5,7 @@
     quorder_machines = machines/order.yaml machines/payment.yaml
 """
 
-from typing import Iterator
+from collections.abc import Iterator
 
 import pytest
 

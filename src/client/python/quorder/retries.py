@@ -1,7 +1,8 @@
 """The retry schedule of a queue worker. The leader applies the backoff; the worker only tracks the retries
 that it must await before it returns."""
 
-from typing import Any, Dict, Optional, Sequence
+from collections.abc import Sequence
+from typing import Any
 
 from . import clock
 from .records import Order
@@ -16,7 +17,7 @@ PENDING_MAX = 10_000  # Further orders share one entry.
 class Retries:
     """For one call of work()."""
 
-    def __init__(self, schedule: Optional[Sequence[float]], done: Optional[str], failed: Optional[str],
+    def __init__(self, schedule: Sequence[float] | None, done: str | None, failed: str | None,
                  are_awaited: bool) -> None:
         delays = list(DEFAULT_SCHEDULE if schedule is None else schedule)
         if len(delays) > DELAYS_MAX or not all(0 <= delay <= DELAY_MAX for delay in delays):
@@ -24,9 +25,9 @@ class Retries:
         self.schedule = delays if failed and failed != done else []  # Otherwise a cycle may be healthy.
         self.failed = failed
         self.are_awaited = are_awaited and bool(self.schedule)
-        self.pending: Dict[str, float] = {}  # The end of each backoff, by order id.
+        self.pending: dict[str, float] = {}  # The end of each backoff, by order id.
 
-    def take_params(self) -> Dict[str, Any]:
+    def take_params(self) -> dict[str, Any]:
         return {"failed": self.failed, "retry_ms": [round(1000 * delay) for delay in self.schedule]}
 
     def record_release(self, order_id: str, attempt: int, states: Sequence[str], event: str, to: str) -> None:

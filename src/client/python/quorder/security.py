@@ -5,10 +5,6 @@ import os
 import ssl
 from typing import Optional
 
-# Trusts each authority in the file, even one whose own issuer is missing, as curl does. This is
-# ssl.VERIFY_X509_PARTIAL_CHAIN, which has no name in Python 3.9.
-_PARTIAL_CHAIN = 0x80000
-
 
 def _option(value: Optional[str], variable: str) -> str:
     """Returns the program's option, or the environment variable if the option is None. An empty string turns
@@ -63,7 +59,8 @@ class Security:
             return None
         context = ssl.create_default_context(cafile=self._ca_file)
         context.minimum_version = ssl.TLSVersion.TLSv1_3
-        context.verify_flags |= _PARTIAL_CHAIN
+        # Trusts each authority in the file, even one whose own issuer is missing, as curl does.
+        context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # pylint: disable=no-member
         if self._cert_file:
             context.load_cert_chain(self._cert_file, self._key_file, password=lambda: "")
         return context

@@ -5,9 +5,10 @@ import contextlib
 import logging
 import queue
 import threading
+from collections.abc import Callable, Coroutine
 from concurrent.futures import Future
 from functools import partial
-from typing import Any, Callable, Coroutine, List, Optional, Set, TypeVar
+from typing import Any
 
 from . import clock, greenlets
 from .client import complete_future
@@ -16,7 +17,6 @@ from .errors import Closed, QuorderError
 from .poller import Poller, Waiter
 from .work import QueueWorker
 
-T = TypeVar("T")
 
 _log = logging.getLogger("quorder")
 
@@ -30,15 +30,15 @@ class Session:
         self.is_shared = False  # A thread other than the main thread has made a call.
         self.lock = threading.RLock()
         self.closed = threading.Event()  # Set under the lock, so no call starts after the loop has ended.
-        self.loop: Optional[asyncio.AbstractEventLoop] = None
-        self.threads: List[threading.Thread] = []  # The loop's thread is the first.
+        self.loop: asyncio.AbstractEventLoop | None = None
+        self.threads: list[threading.Thread] = []  # The loop's thread is the first.
         self.submitted = self.started = 0  # Numbers of coroutines. `started` is a lower bound.
         # Work for the two other threads. None ends a thread.
-        self.waits: "queue.SimpleQueue[Optional[Callable[[], object]]]" = queue.SimpleQueue()
-        self.callbacks: "queue.SimpleQueue[Optional[Callable[[], object]]]" = queue.SimpleQueue()
+        self.waits: queue.SimpleQueue[Callable[[], object] | None] = queue.SimpleQueue()
+        self.callbacks: queue.SimpleQueue[Callable[[], object] | None] = queue.SimpleQueue()
         # Only the event loop uses the following fields.
-        self.awaited: "Set[asyncio.Future[Any]]" = set()  # Results that workers await from their handlers.
-        self.workers: Set[QueueWorker] = set()
+        self.awaited: set[asyncio.Future[Any]] = set()  # Results that workers await from their handlers.
+        self.workers: set[QueueWorker] = set()
         self.pending = 0  # Calls in progress.
         self.idle = Waiter()  # Done when `pending` has returned to 0.
 
@@ -77,14 +77,14 @@ class Session:
             self.callbacks.put(None)
 
     @staticmethod
-    def work(tasks: "queue.SimpleQueue[Optional[Callable[[], object]]]") -> None:
+    def work(tasks: queue.SimpleQueue[Callable[[], object] | None]) -> None:
         for task in iter(tasks.get, None):
             try:
                 task()
             except BaseException:  # pylint: disable=broad-exception-caught
                 _log.exception("A callback of submit() has failed.")
 
-    def start(self, call: Coroutine[Any, Any, T]) -> "Future[T]":
+    def start[T](self, call: Coroutine[Any, Any, T]) -> Future[T]:
         with self.lock:
             if self.closed.is_set():
                 call.close()
@@ -92,7 +92,7 @@ class Session:
             self.submitted += 1
             return future
 
-    def wait(self, call: Coroutine[Any, Any, T]) -> T:
+    def wait[T](self, call: Coroutine[Any, Any, T]) -> T:
         self.check_thread()
         future = self.start(call)
         try:
@@ -104,9 +104,9 @@ class Session:
     def wait_gracefully(self, call: Coroutine[Any, Any, None]) -> None:
         """Like wait(), but after an interruption, cancels the call and waits for its end. A second
         interruption cancels it again, and does not wait."""
-        tasks: "List[asyncio.Task[Any]]" = []
+        tasks: list[asyncio.Task[Any]] = []
 
-        async def run() -> Optional[BaseException]:
+        async def run() -> BaseException | None:
             tasks.extend(filter(None, [asyncio.current_task()]))
             try:
                 await call
@@ -151,7 +151,7 @@ class Session:
             raise RuntimeError("a blocking call on the client's own thread, for example in a log handler, "
                                "would deadlock; use submit()")
 
-    def run_callback(self, callback: Callable[[Any], object], future: "Future[Any]") -> None:
+    def run_callback(self, callback: Callable[[Any], object], future: Future[Any]) -> None:
         if self.is_on_loop():
             self.callbacks.put(partial(callback, future))
         else:
@@ -186,7 +186,7 @@ class Session:
             del future, call  # Breaks a reference cycle through the error's traceback.
 
     @staticmethod
-    def complete(future: "asyncio.Future[Any]", result: Any, error: Optional[QuorderError]) -> None:
+    def complete(future: asyncio.Future[Any], result: Any, error: QuorderError | None) -> None:
         with contextlib.suppress(RuntimeError):  # The call was cancelled, and the loop has been closed.
             future.get_loop().call_soon_threadsafe(complete_future, future, result, error)
 

@@ -6,7 +6,8 @@ import socket
 import ssl
 import struct
 import weakref
-from typing import Any, Iterator, NamedTuple, Sequence, Tuple
+from collections.abc import Iterator, Sequence
+from typing import Any, NamedTuple
 
 from . import greenlets
 from .core import HELLO_IDLE, Node
@@ -17,7 +18,7 @@ READ_BYTES = 65_536  # More than a TLS record, so no decrypted bytes remain afte
 RESET = struct.pack("ii", 1, 0)  # SO_LINGER: closing the socket drops unsent bytes and sends a reset.
 
 # A forked child closes its copies of these sockets. Otherwise the parent could not reset a connection.
-opened: "weakref.WeakSet[socket.socket]" = weakref.WeakSet()
+opened: weakref.WeakSet[socket.socket] = weakref.WeakSet()
 
 
 def close_inherited() -> None:
@@ -45,7 +46,7 @@ class Settings(NamedTuple):
     cluster: str
 
 
-def host_and_port(address: str) -> Tuple[str, int]:
+def host_and_port(address: str) -> tuple[str, int]:
     """Splits "host:port" or "[::1]:port". Raises ValueError for anything else."""
     host, _, port = address.rpartition(":")
     bracketed = host.startswith("[") and host.endswith("]")
@@ -73,7 +74,7 @@ def unreachable(node: Node, fault: Exception, is_settings: bool = False) -> Unre
     return Unreachable(f"{node.address}: {why}.", {"settings": True} if is_settings else {})
 
 
-def in_turn(node: Node, found: Sequence[Any]) -> Iterator[Tuple[int, Any]]:
+def in_turn(node: Node, found: Sequence[Any]) -> Iterator[tuple[int, Any]]:
     """Yields the families and addresses from getaddrinfo(). After a failed attempt, the next address in
     sorted order comes first, so one that hangs cannot hide the others. Otherwise the last one does."""
     if node.is_unreachable:

@@ -5,7 +5,7 @@ import os
 import socket
 import ssl
 import threading
-from typing import TYPE_CHECKING, Dict, Optional
+from typing import TYPE_CHECKING
 
 from . import clock, sockets
 from .core import Link, Node
@@ -19,7 +19,7 @@ TIMEOUT_MAX = 86_400.0  # Sockets reject an infinite timeout.
 
 _WOULD_BLOCK = (BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError)
 
-_dialling: Dict[threading.Thread, float] = {}  # With their start times.
+_dialling: dict[threading.Thread, float] = {}  # With their start times.
 
 
 def _join_dialling() -> None:
@@ -37,16 +37,16 @@ class Stream(Link):
     """One connection to a node. A short-lived thread opens it, because getaddrinfo() has no timeout, and
     because the handshake must continue if another node has already answered the call."""
 
-    def __init__(self, poller: "Poller", node: Node) -> None:
+    def __init__(self, poller: Poller, node: Node) -> None:
         self.poller = poller
         self.node = node
-        self.end: Optional[socket.socket] = None
-        self.unsent = b""
+        self.end: socket.socket | None = None
+        self.unsent: bytes | memoryview = b""
         self.is_aborted = False
         poller.streams.add(self)
         try:
             threading.Thread(target=self.run_thread, name="quorder-connect", daemon=True).start()
-        except RuntimeError:  # Since Python 3.12, functions of atexit cannot start threads.
+        except RuntimeError:  # Functions of atexit cannot start threads.
             self.open()
 
     def run_thread(self) -> None:
@@ -112,7 +112,7 @@ class Stream(Link):
         if self.node.link is self:
             self.poller.core.lose(self.node, error)
 
-    def receive(self) -> bytes:
+    def receive(self) -> bytes | memoryview:
         """Returns the bytes that have arrived, if any. They are valid until the next read of any stream."""
         if self.end is None:
             return b""
@@ -139,7 +139,7 @@ class Stream(Link):
             self.poller.core.received(self.node, data)
         return bool(data)
 
-    def write(self, data: bytes) -> None:
+    def write(self, data: bytes | memoryview) -> None:
         assert self.end
         try:
             sent = self.end.send(data)

@@ -15,8 +15,8 @@ import selectors
 import shutil
 import subprocess
 import tempfile
-from datetime import datetime, timedelta, timezone
-from typing import IO, Literal, Optional, Union
+from datetime import UTC, datetime, timedelta
+from typing import IO, Literal
 
 from .blocking import Client
 from .errors import InvalidMachine
@@ -25,7 +25,7 @@ from .values import EPOCH
 
 __all__ = ["Node"]
 
-Path = Union[str, "os.PathLike[str]"]
+type Path = str | os.PathLike[str]
 
 _SECONDS_MAX = 60.0  # For the start, for the end, and for one advance.
 
@@ -42,10 +42,10 @@ def _find_program() -> str:
 def _in_utc(time: datetime) -> datetime:
     if time.tzinfo is None:
         raise ValueError("the datetime needs a time zone, such as timezone.utc")
-    return time.astimezone(timezone.utc)
+    return time.astimezone(UTC)
 
 
-def _is_readable(process: "subprocess.Popen[bytes]") -> bool:
+def _is_readable(process: subprocess.Popen[bytes]) -> bool:
     """Waits for output, or for the end of the process. Unlike Popen.wait(), this counts real time even if a
     test has frozen the clock."""
     assert process.stdout is not None
@@ -54,7 +54,7 @@ def _is_readable(process: "subprocess.Popen[bytes]") -> bool:
         return bool(selector.select(_SECONDS_MAX))
 
 
-def _read_address(process: "subprocess.Popen[bytes]", log: IO[bytes]) -> str:
+def _read_address(process: subprocess.Popen[bytes], log: IO[bytes]) -> str:
     line = process.stdout.readline().decode() if process.stdout and _is_readable(process) else ""
     if not line.startswith("listening "):
         log.seek(0)
@@ -62,7 +62,7 @@ def _read_address(process: "subprocess.Popen[bytes]", log: IO[bytes]) -> str:
     return line.split()[1]
 
 
-def _end(process: "subprocess.Popen[bytes]") -> None:
+def _end(process: subprocess.Popen[bytes]) -> None:
     process.terminate()  # Closing its input is not enough if a forked process has a copy of the pipe.
     if not _is_readable(process):
         process.kill()
@@ -80,8 +80,8 @@ class Node:
     address   "host:port", for a service in another process (QUORDER_ENDPOINTS) or for an AsyncClient
     """
 
-    def __init__(self, *files: Path, clock: Optional[datetime] = None) -> None:
-        start = _in_utc(clock) if clock else datetime.now(timezone.utc).replace(microsecond=0)
+    def __init__(self, *files: Path, clock: datetime | None = None) -> None:
+        start = _in_utc(clock) if clock else datetime.now(UTC).replace(microsecond=0)
         command = [_find_program(), "--dev", "--temporary", "--listen", "127.0.0.1:0",
                    "--clock", start.isoformat(), "--log-level", "warn"]
         with contextlib.ExitStack() as stack:
@@ -98,7 +98,7 @@ class Node:
             self.put(*files)
             self._resources = stack.pop_all()
 
-    def __enter__(self) -> "Node":
+    def __enter__(self) -> Node:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -113,7 +113,7 @@ class Node:
                 error.args = (f"{os.fspath(file)}: {error}",)
                 raise
 
-    def advance(self, time: Union[timedelta, float, datetime], /) -> Record:
+    def advance(self, time: timedelta | float | datetime, /) -> Record:
         """Moves the node's time by a timedelta or a number of seconds, or to a datetime. Returns when all
         that was due has happened, with `at` (the new time, in microseconds) and `fired` (how many timeouts
         fired)."""

@@ -2,19 +2,19 @@
 
 import math
 from collections.abc import Mapping
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 from enum import Enum
 from numbers import Number
-from typing import Any, Dict, Tuple, Union
+from typing import Any
 
 from .errors import BadRequest
 
-Path = Tuple[Any, ...]  # The keys and indexes that lead from the parameters to a value.
+Path = tuple[Any, ...]  # The keys and indexes that lead from the parameters to a value.
 
 DEPTH_MAX = 32  # Stops a list or map that contains itself. The nodes have a lower limit.
-EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
-_REMEDIES: Tuple[Tuple[Any, str], ...] = (
+_REMEDIES: tuple[tuple[Any, str], ...] = (
     (timedelta, "pass an int in the intended unit; rules count in microseconds"),
     (date, "pass a datetime with a time zone, or isoformat()"),
     (Enum, "pass its name or its value"),
@@ -28,7 +28,7 @@ def _rejection(path: Path, why: str) -> BadRequest:
     return BadRequest(f"`{field}` {why}.", {"field": field})
 
 
-def _string(value: Union[str, bytes, bytearray, memoryview], path: Path) -> str:
+def _string(value: str | bytes | bytearray | memoryview, path: Path) -> str:
     try:
         # Unlike str(), this returns the content of a subclass, such as the value of an enum.
         return (str.encode(value) if isinstance(value, str) else bytes(value)).decode()
@@ -61,7 +61,7 @@ def _number(value: Any, path: Path) -> Any:
     raise _rejection(path, f"cannot have the type {type(value).__name__}; {remedy}")
 
 
-def is_plain(values: Dict[Any, Any], depth: int = 0) -> bool:
+def is_plain(values: dict[Any, Any], depth: int = 0) -> bool:
     """A quick test for the usual parameters. If it returns True, plain() would return an equal map."""
     # pylint: disable=unidiomatic-typecheck
     for key, one in values.items():

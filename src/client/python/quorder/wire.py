@@ -53,7 +53,7 @@ class Request:
         return b"".join((b"\x94\x00\xce", _UINT32(msgid), self._body[1:-4], _UINT32(timeout_ms)))
 
 
-def sole_success(data: bytes, msgid: int) -> Any:
+def sole_success(data: bytes | memoryview, msgid: int) -> Any:
     """Returns the result if `data` is exactly one successful answer to `msgid`, or else None. The answer to a
     batch can contain errors, so it does not count."""
     try:
@@ -70,7 +70,7 @@ class Messages:
     def __init__(self) -> None:
         self._unpacker = msgpack.Unpacker(raw=False, max_buffer_size=4 * MESSAGE_MAX)
 
-    def feed(self, data: bytes) -> Iterator[Tuple[int, Any, Any]]:
+    def feed(self, data: bytes | memoryview) -> Iterator[Tuple[int, Any, Any]]:
         """Yields `msgid`, error and result of each response. Raises ValueError for an invalid message."""
         try:
             self._unpacker.feed(data)

@@ -5,9 +5,10 @@ lease.py decides whether a job may still change its order.
 
 import asyncio
 import logging
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, Callable, Dict, Mapping, Optional, Sequence, Set
+from typing import Any
 
 from . import clock
 from .breaker import Breaker
@@ -34,17 +35,17 @@ _log = logging.getLogger("quorder")
 class QueueSettings:
     """The arguments of work()."""
 
-    take: Dict[str, Any]  # The parameters of order.take.
-    done: Optional[str]
-    failed: Optional[str]
-    heartbeat: Optional[str]
+    take: dict[str, Any]  # The parameters of order.take.
+    done: str | None
+    failed: str | None
+    heartbeat: str | None
     concurrency: int
     wait: float
-    retry: Optional[Sequence[float]]
+    retry: Sequence[float] | None
     wait_for_retries: bool
 
 
-def _attributes_of(result: Any) -> Optional[Mapping[str, Any]]:
+def _attributes_of(result: Any) -> Mapping[str, Any] | None:
     if result is None or isinstance(result, Receipt):  # As in `return job.send(…)`.
         return None
     if not isinstance(result, Mapping):
@@ -65,12 +66,12 @@ class QueueWorker:
                                are_awaited=settings.wait_for_retries and settings.wait < FOREVER)
         self.breaker = Breaker(has_backoff=bool(self.retries.schedule))
         self.runner = Runner(handler)
-        self.busy: "Set[asyncio.Task[None]]" = set()  # For each busy slot, the task of its job.
+        self.busy: set[asyncio.Task[None]] = set()  # For each busy slot, the task of its job.
         self.idle_since = clock.now()  # The start, or the last time that a slot became free.
         self.outage_since = FOREVER
         self.working_since = FOREVER  # The first answer, which shows that the settings and the token work.
         self.is_stopping = self.is_closed = False
-        self.fatal: Optional[BaseException] = None  # Raised after the remaining jobs have ended.
+        self.fatal: BaseException | None = None  # Raised after the remaining jobs have ended.
         self.changes = Changes()
 
     async def run(self) -> None:
@@ -91,7 +92,7 @@ class QueueWorker:
         if self.fatal is not None:
             raise self.fatal
 
-    def stop(self, fatal: Optional[BaseException] = None) -> None:
+    def stop(self, fatal: BaseException | None = None) -> None:
         """Starts the shutdown, which lets the jobs finish."""
         self.fatal = self.fatal or fatal
         self.is_stopping = True
@@ -112,7 +113,7 @@ class QueueWorker:
             self.stop(error)
         await self.changes.wait_for(lambda: not self.busy)
 
-    async def ask(self, method: str, params: Dict[str, Any], fence: Optional[Fence] = None) -> Any:
+    async def ask(self, method: str, params: dict[str, Any], fence: Fence | None = None) -> Any:
         """Makes one call. Returns None if the worker must retry it."""
         began = clock.now()
         try:
@@ -188,13 +189,13 @@ class QueueWorker:
         self.breaker.record_start(is_trial)
         for order in orders:
             released = partial(self.retries.record_release, order.id, attempt_of(order), taken["states"])
-            lease = Lease(self.call, order, fence, params["actor"], released)
+            lease = Lease(self.call, order, fence, self.settings.take["actor"], released)
             task = asyncio.create_task(self.occupy_slot(order, lease, taken["retries"]))
             self.busy.add(task)
             task.add_done_callback(self.free_slot)
         return True
 
-    def free_slot(self, task: "asyncio.Task[None]") -> None:
+    def free_slot(self, task: asyncio.Task[None]) -> None:
         self.busy.remove(task)
         self.idle_since = clock.now()
         self.changes.notify()
@@ -235,7 +236,7 @@ class QueueWorker:
             watching.cancel()
             keeping.cancel()
 
-    async def attempt(self, job: AsyncJob, lease: Lease) -> Optional[str]:
+    async def attempt(self, job: AsyncJob, lease: Lease) -> str | None:
         """Calls the handler and sends `done`. Returns the reason of a failure, or None."""
         try:
             result = await self.runner.run(job)

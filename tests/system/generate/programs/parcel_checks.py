@@ -1,8 +1,8 @@
 """The tests of a service, for pytest. The installed client provides the fixture `quorder_node`."""
 
 import asyncio
-from datetime import datetime, timedelta, timezone
-from typing import Any, Union, cast
+from datetime import UTC, datetime, timedelta
+from typing import Any, cast
 
 import quorder
 from quorder.testing import Node
@@ -11,7 +11,7 @@ from machines import awkward, parcel, till
 
 
 def test_this_version(quorder_node: Node) -> None:
-    client, due = quorder_node.client, datetime(2027, 1, 15, 8, 0, 0, 1, timezone.utc)
+    client, due = quorder_node.client, datetime(2027, 1, 15, 8, 0, 0, 1, UTC)
     parcel.create(client, "p-1", recipient="Ida", cents=2**53 + 1, size="x-large", due=due, weight=2,
                   fragile=False, goods={"mug": 2}, prices={"mug": 0}, labels=["a"], address={"zip": 1},
                   reason="gift", reason_="a comment", machine_version=1)
@@ -61,7 +61,7 @@ def test_batches(quorder_node: Node) -> None:
 
 
 def test_a_later_version(quorder_node: Node) -> None:
-    def later(order: str, name: str, value: str, event: str = "") -> Union[parcel.Order, parcel.Unknown]:
+    def later(order: str, name: str, value: str, event: str = "") -> parcel.Order | parcel.Unknown:
         quorder_node.client.create(order, "parcel", {"recipient": "Ida", "cents": 1, name: value})
         if event:
             quorder_node.client.send(order, event)

@@ -33,8 +33,7 @@ func run(ctx context.Context) error {
 	}
 
 	_, err = q.Send(ctx, "o-7", "deliver", nil)
-	var refusal *quorder.Error
-	if errors.As(err, &refusal) && refusal.Code == quorder.ErrInvalidTransition {
+	if refusal, ok := errors.AsType[*quorder.Error](err); ok && refusal.Code == quorder.ErrInvalidTransition {
 		fmt.Println("not yet; the order accepts", refusal.Allowed)
 	} else if err != nil {
 		return err

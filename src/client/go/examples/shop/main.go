@@ -135,8 +135,8 @@ func (s shop) receiveRefund(ctx context.Context, r report) error {
 		return fmt.Errorf("%w: it needs refund_id", errInvalid)
 	}
 	err := s.recordRefund(ctx, r)
-	var e *quorder.Error
-	if !errors.As(err, &e) || e.Outcome != quorder.ErrRefused {
+	e, ok := errors.AsType[*quorder.Error](err)
+	if !ok || e.Outcome != quorder.ErrRefused {
 		return err
 	}
 	r.EventID, r.Currency = r.RefundID, "unknown"
@@ -194,8 +194,8 @@ func (s shop) apply(ctx context.Context, paymentID string) error {
 		event = "escalate"
 	}
 	_, err = s.q.Send(ctx, paymentID, event, nil, quorder.WithExpectVersion(1))
-	var e *quorder.Error
-	if !errors.As(err, &e) || e.Outcome != quorder.ErrRefused {
+	e, ok := errors.AsType[*quorder.Error](err)
+	if !ok || e.Outcome != quorder.ErrRefused {
 		return err
 	}
 	if e.Code == quorder.ErrNotFound {
@@ -243,13 +243,13 @@ func serve(action func(*http.Request, []byte) (any, error)) http.HandlerFunc {
 }
 
 func failure(err error) (status int, body map[string]any) {
-	var e *quorder.Error
+	e, ok := errors.AsType[*quorder.Error](err)
 	switch {
 	case errors.Is(err, errInvalid):
 		return http.StatusBadRequest, map[string]any{"error": err.Error()}
 	case errors.Is(err, errSignature):
 		return http.StatusUnauthorized, map[string]any{"error": err.Error()}
-	case !errors.As(err, &e) || e.Outcome != quorder.ErrRefused: // For example, no node responds.
+	case !ok || e.Outcome != quorder.ErrRefused: // For example, no node responds.
 		return http.StatusServiceUnavailable, map[string]any{"error": "please retry the request"}
 	case e.Code == quorder.ErrNotFound:
 		return http.StatusNotFound, map[string]any{"error": e.Message, "code": e.Code}

@@ -46,11 +46,9 @@ func main() {
 		} else if err != nil {
 			log.Fatal(err)
 		}
-		calls.Add(1)
-		go func() {
-			defer calls.Done()
+		calls.Go(func() {
 			output.Printf("%s", must(json.Marshal(answer(client, q))))
-		}()
+		})
 	}
 	client.Close()
 	calls.Wait()
@@ -71,9 +69,9 @@ func answer(client *quorder.Client, q question) object {
 // outcome returns the answer for a result or an error.
 func outcome(result any, err error) object {
 	answer := object{"outcome": "ok"}
-	var e *quorder.Error
+	e, ok := errors.AsType[*quorder.Error](err)
 	switch {
-	case errors.As(err, &e):
+	case ok:
 		maps.Copy(answer, e.Details)
 		answer["outcome"], answer["code"], answer["message"] = e.Outcome, e.Code, e.Message
 	case err != nil:

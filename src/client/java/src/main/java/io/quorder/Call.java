@@ -82,7 +82,7 @@ final class Call<T> extends CompletableFuture<T> {
     requestIds =
         isIndependentBatch || scopedIds.isEmpty()
             ? scopedIds.stream().map(Command.ScopedId::id).toList()
-            : List.of(scopedIds.get(0).id());
+            : List.of(scopedIds.getFirst().id());
     isRecognised = !requestIds.isEmpty() || command.isIdempotent();
     request = new Request(command);
     destination = command.destination();

@@ -256,7 +256,7 @@ final class Calls {
   private void retry(Call<?> call, Fault error, long now) {
     long pause = Clock.backoff(call.attempts++, MIN_RETRY_MS, MAX_RETRY_MS);
     if (error != null && error.details().get("retry_after_ms") instanceof Long requested) {
-      pause = Math.max(1, Math.min(requested, MAX_REQUESTED_RETRY_MS));
+      pause = Math.clamp(requested, 1, MAX_REQUESTED_RETRY_MS);
       pause += ThreadLocalRandom.current().nextLong(pause / 4 + 1);
     }
     retryAt(call, now + pause);

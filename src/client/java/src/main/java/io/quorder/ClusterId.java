@@ -90,7 +90,7 @@ final class ClusterId {
   String rejection(List<Node> candidates) {
     boolean areOthers = candidates.stream().allMatch(node -> node.otherCluster != null);
     return isExpected && areOthers && !candidates.isEmpty()
-        ? candidates.get(0).otherCluster
+        ? candidates.getFirst().otherCluster
         : conflict;
   }
 }

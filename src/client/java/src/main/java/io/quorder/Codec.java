@@ -28,15 +28,11 @@ final class Codec {
   /** A header can claim any size, so larger collections grow as their elements arrive. */
   private static final int MAX_PREALLOCATED = 1024;
 
-  /** From this release on, Java prints warnings if a library uses {@code sun.misc.Unsafe}. */
-  private static final int FIRST_JAVA_WITH_WARNINGS = 24;
-
-  // With this property, msgpack-core uses ByteBuffer instead of Unsafe. The library reads it once,
-  // for its first buffer, so only this class may create packers and unpackers.
+  // With this property, msgpack-core uses ByteBuffer instead of Unsafe, about which Java warns. The
+  // library reads it once, for its first buffer, so only this class may create packers and
+  // unpackers.
   static {
-    if (Integer.getInteger("java.specification.version", 0) >= FIRST_JAVA_WITH_WARNINGS) {
-      System.getProperties().putIfAbsent("msgpack.universal-buffer", "true");
-    }
+    System.getProperties().putIfAbsent("msgpack.universal-buffer", "true");
   }
 
   private static final MessagePack.UnpackerConfig UNPACKER =
@@ -59,46 +55,35 @@ final class Codec {
     if (depth > MAX_DEPTH) {
       throw new IllegalArgumentException("lists and maps are nested too deeply");
     }
-    if (value instanceof String string) {
-      out.packString(requireUnicode(string));
-    } else if (value instanceof Long
-        || value instanceof Integer
-        || value instanceof Short
-        || value instanceof Byte) {
-      out.packLong(((Number) value).longValue());
-    } else if (value == null) {
-      out.packNil();
-    } else if (value instanceof Boolean bool) {
-      out.packBoolean(bool);
-    } else if (value instanceof Double || value instanceof Float) {
-      double number = ((Number) value).doubleValue();
-      if (!Double.isFinite(number)) {
-        throw new IllegalArgumentException("cannot send " + number + "; use a finite number");
+    switch (value) {
+      case null -> out.packNil();
+      case String string -> out.packString(requireUnicode(string));
+      case Long _, Integer _, Short _, Byte _ -> out.packLong(((Number) value).longValue());
+      case Boolean bool -> out.packBoolean(bool);
+      case Double _, Float _ -> {
+        double number = ((Number) value).doubleValue();
+        if (!Double.isFinite(number)) {
+          throw new IllegalArgumentException("cannot send " + number + "; use a finite number");
+        }
+        out.packDouble(number);
       }
-      out.packDouble(number);
-    } else if (value instanceof NamedValue named) {
-      out.packString(requireUnicode(named.value()));
-    } else if (value instanceof Map<?, ?> map) {
-      packMap(out, map, depth);
-    } else if (value instanceof Collection<?> list) {
-      out.packArrayHeader(list.size());
-      for (Object element : list) {
-        pack(out, element, depth + 1);
+      case NamedValue named -> out.packString(requireUnicode(named.value()));
+      case Map<?, ?> map -> packMap(out, map, depth);
+      case Collection<?> list -> {
+        out.packArrayHeader(list.size());
+        for (Object element : list) {
+          pack(out, element, depth + 1);
+        }
       }
-    } else if (value instanceof Instant time) {
-      out.packLong(Times.toMicros(time));
-    } else if (value instanceof Enum<?> constant) {
-      out.packString(constant.name());
-    } else if (value instanceof BigInteger integer) {
-      if (integer.bitLength() > Long.SIZE) {
-        throw new IllegalArgumentException("the integer is too large; use a String");
-      }
-      out.packBigInteger(integer);
-    } else if (value instanceof byte[] bytes) {
-      out.packBinaryHeader(bytes.length).writePayload(bytes);
-    } else {
-      throw new IllegalArgumentException(
-          "cannot send a " + value.getClass().getTypeName() + "; " + remedy(value));
+      case Instant time -> out.packLong(Times.toMicros(time));
+      case Enum<?> constant -> out.packString(constant.name());
+      case BigInteger integer when integer.bitLength() <= Long.SIZE -> out.packBigInteger(integer);
+      case BigInteger _ ->
+          throw new IllegalArgumentException("the integer is too large; use a String");
+      case byte[] bytes -> out.packBinaryHeader(bytes.length).writePayload(bytes);
+      default ->
+          throw new IllegalArgumentException(
+              "cannot send a " + value.getClass().getTypeName() + "; " + remedy(value));
     }
   }
 
@@ -122,16 +107,13 @@ final class Codec {
   }
 
   private static String remedy(Object value) {
-    if (value instanceof Number) {
-      return "use a Long, such as an amount in cents, or a String";
-    }
-    if (value instanceof Duration) { // Only the program knows the unit of an integer.
-      return "use a Long in the intended unit; rules count in microseconds";
-    }
-    if (value instanceof Temporal || value instanceof Date) {
-      return "convert it to an Instant or a String";
-    }
-    return "use String, Long, Double, Boolean, Instant, List, Map or NamedValue";
+    return switch (value) {
+      case Number _ -> "use a Long, such as an amount in cents, or a String";
+      // Only the program knows the unit of an integer.
+      case Duration _ -> "use a Long in the intended unit; rules count in microseconds";
+      case Temporal _, Date _ -> "convert it to an Instant or a String";
+      default -> "use String, Long, Double, Boolean, Instant, List, Map or NamedValue";
+    };
   }
 
   /** Java encodes half of a surrogate pair as "?", which would make different ids equal. */
@@ -184,7 +166,7 @@ final class Codec {
 
   private static Map<String, Object> unpackMap(MessageUnpacker in, int depth) throws IOException {
     int size = in.unpackMapHeader();
-    Map<String, Object> map = new LinkedHashMap<>(Math.min(size, MAX_PREALLOCATED) * 4 / 3 + 1);
+    Map<String, Object> map = LinkedHashMap.newLinkedHashMap(Math.min(size, MAX_PREALLOCATED));
     for (int i = 0; i < size; i++) {
       map.put(in.unpackString(), unpack(in, depth + 1));
     }

@@ -122,7 +122,7 @@ final class Command {
 
   long waitMillis() {
     return params.get("wait_ms") instanceof Number wait
-        ? Math.max(0, Math.min(wait.longValue(), Settings.MAX_MILLIS))
+        ? Math.clamp(wait.longValue(), 0, Settings.MAX_MILLIS)
         : 0;
   }
 

@@ -66,7 +66,7 @@ final class Connection {
     SSLEngine engine = security.newEngine(target.getHostString(), target.getPort());
     InetAddress[] addresses = InetAddress.getAllByName(target.getHostString());
     takeTurns(addresses);
-    int share = (int) Math.max(1, Math.min(Integer.MAX_VALUE, timeoutMillis / addresses.length));
+    int share = Math.clamp(timeoutMillis / addresses.length, 1, Integer.MAX_VALUE);
     IOException failure = null;
     for (InetAddress address : addresses) {
       SocketChannel socket = open();

@@ -177,9 +177,7 @@ public record ConsumerInfo(
     return from.isNil("resources") ? null : from.strings("resources");
   }
 
-  /**
-   * The {@code seq} at which it began, after its creation or its last reset. If it is missing: 0.
-   */
+  /** The {@code seq} at which it began, after its creation or its last reset. */
   public long fromSeq() {
     Fields from = new Fields(fields);
     return from.integer("from_seq");

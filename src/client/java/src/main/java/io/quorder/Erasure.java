@@ -4,7 +4,6 @@ package io.quorder;
 
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * The result of {@code order.forget}.
@@ -31,16 +30,6 @@ public record Erasure(
     boolean dryRun,
     List<Map<String, Object>> selected,
     List<String> spellings) {
-  /** Creates a record without {@code dryRun} and later components. */
-  public Erasure(
-      long forgotten,
-      long waiting,
-      List<String> erased,
-      List<String> personal,
-      List<Map<String, Object>> waitingOrders) {
-    this(forgotten, waiting, erased, personal, waitingOrders, false, List.of(), List.of());
-  }
-
   static Erasure of(Fields from) {
     return new Erasure(
         from.integer("forgotten"),
@@ -51,21 +40,5 @@ public record Erasure(
         from.bool("dry_run"),
         from.maps("selected"),
         from.strings("spellings"));
-  }
-
-  /** Ignores {@code dryRun} and later components. */
-  @Override
-  public boolean equals(Object other) {
-    return other instanceof Erasure that
-        && Objects.equals(forgotten, that.forgotten)
-        && Objects.equals(waiting, that.waiting)
-        && Objects.equals(erased, that.erased)
-        && Objects.equals(personal, that.personal)
-        && Objects.equals(waitingOrders, that.waitingOrders);
-  }
-
-  @Override
-  public int hashCode() {
-    return Objects.hash(forgotten, waiting, erased, personal, waitingOrders);
   }
 }

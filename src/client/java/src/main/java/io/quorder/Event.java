@@ -113,6 +113,15 @@ public record Event(
   }
 
   /**
+   * Maps each of the order's owners after the event to the names of the event's attributes that
+   * this owner may see. Only in a subscription whose principal has an owner's role.
+   */
+  public Map<String, List<String>> owners() {
+    Fields from = new Fields(fields);
+    return from.mapOf("owners");
+  }
+
+  /**
    * Only with {@code owners}: the actors that no longer own the order because of this event, if
    * any.
    */

@@ -233,7 +233,7 @@ final class JobLease {
       Command command = Commands.send(order.id(), event, attributes, options);
       command.params.computeIfAbsent("actor", key -> events.actor());
       boolean isChosen = command.params.containsKey("request_id");
-      String id = command.assignRequestIds().get(0).id();
+      String id = command.assignRequestIds().getFirst().id();
       // The cluster recognises a repeat only if it expects the same version.
       long expected = ownIds.computeIfAbsent(id, key -> version);
       try {
@@ -272,7 +272,7 @@ final class JobLease {
           return true;
         }
       }
-      from = page.isEmpty() ? Long.MAX_VALUE : page.get(page.size() - 1).version() + 1;
+      from = page.isEmpty() ? Long.MAX_VALUE : page.getLast().version() + 1;
     }
     return false;
   }
@@ -329,7 +329,7 @@ final class JobLease {
 
   /** Makes a call that ends at about {@code end}. */
   private <T> T call(Command command, Function<Fields, T> convert, long end) {
-    long limit = Math.max(MIN_CALL_MS, Math.min(QueueWorker.MAX_CALL_MS, end - Clock.now()));
+    long limit = Math.clamp(end - Clock.now(), MIN_CALL_MS, QueueWorker.MAX_CALL_MS);
     return loop.execute(
         command.within(Duration.ofMillis(limit)).exempt().fenced(Fence.of(epoch)), convert);
   }
@@ -429,7 +429,7 @@ final class JobLease {
     expiresAt = present.deadline() == null ? Clock.NEVER : takenAt + millisToDeadline(present);
     long now = Clock.now();
     if (expiresAt <= now) {
-      expiresAt = now + Math.max(MIN_POLL_MS, Math.min(MAX_POLL_MS, now - expiresAt));
+      expiresAt = now + Math.clamp(now - expiresAt, MIN_POLL_MS, MAX_POLL_MS);
     }
   }
 

@@ -4,7 +4,6 @@ package io.quorder;
 
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * The result of {@code machine.get} or {@code machine.put}.
@@ -26,17 +25,6 @@ public record Machine(
     boolean changed,
     List<Map<String, Object>> warnings,
     List<String> events) {
-  /** Creates a record without {@code events} and later components. */
-  public Machine(
-      String machine,
-      long version,
-      String checksum,
-      String source,
-      boolean changed,
-      List<Map<String, Object>> warnings) {
-    this(machine, version, checksum, source, changed, warnings, List.of());
-  }
-
   static Machine of(Fields from) {
     return new Machine(
         from.string("machine"),
@@ -46,22 +34,5 @@ public record Machine(
         from.bool("changed"),
         from.maps("warnings"),
         from.strings("events"));
-  }
-
-  /** Ignores {@code events} and later components. */
-  @Override
-  public boolean equals(Object other) {
-    return other instanceof Machine that
-        && Objects.equals(machine, that.machine)
-        && Objects.equals(version, that.version)
-        && Objects.equals(checksum, that.checksum)
-        && Objects.equals(source, that.source)
-        && Objects.equals(changed, that.changed)
-        && Objects.equals(warnings, that.warnings);
-  }
-
-  @Override
-  public int hashCode() {
-    return Objects.hash(machine, version, checksum, source, changed, warnings);
   }
 }

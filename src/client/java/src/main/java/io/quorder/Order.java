@@ -5,7 +5,6 @@ package io.quorder;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * An order, in its current state or an earlier one.
@@ -43,73 +42,6 @@ public record Order(
     Deadline deadline,
     List<Hazard> hazards,
     long attempt) {
-  /** Creates a record without {@code hazards} and later components. */
-  public Order(
-      String id,
-      String machine,
-      long machineVersion,
-      String state,
-      long version,
-      Map<String, Object> attributes,
-      Instant createdAt,
-      Instant updatedAt,
-      Instant enteredAt,
-      long seq,
-      boolean isFinal,
-      List<String> allowed,
-      Deadline deadline) {
-    this(
-        id,
-        machine,
-        machineVersion,
-        state,
-        version,
-        attributes,
-        createdAt,
-        updatedAt,
-        enteredAt,
-        seq,
-        isFinal,
-        allowed,
-        deadline,
-        List.of(),
-        0);
-  }
-
-  /** Creates a record without {@code attempt} and later components. */
-  public Order(
-      String id,
-      String machine,
-      long machineVersion,
-      String state,
-      long version,
-      Map<String, Object> attributes,
-      Instant createdAt,
-      Instant updatedAt,
-      Instant enteredAt,
-      long seq,
-      boolean isFinal,
-      List<String> allowed,
-      Deadline deadline,
-      List<Hazard> hazards) {
-    this(
-        id,
-        machine,
-        machineVersion,
-        state,
-        version,
-        attributes,
-        createdAt,
-        updatedAt,
-        enteredAt,
-        seq,
-        isFinal,
-        allowed,
-        deadline,
-        hazards,
-        0);
-  }
-
   static Order of(Fields from) {
     return new Order(
         from.string("id"),
@@ -129,43 +61,6 @@ public record Order(
         from.integer("attempt"));
   }
 
-  /** Ignores {@code hazards} and later components. */
-  @Override
-  public boolean equals(Object other) {
-    return other instanceof Order that
-        && Objects.equals(id, that.id)
-        && Objects.equals(machine, that.machine)
-        && Objects.equals(machineVersion, that.machineVersion)
-        && Objects.equals(state, that.state)
-        && Objects.equals(version, that.version)
-        && Objects.equals(attributes, that.attributes)
-        && Objects.equals(createdAt, that.createdAt)
-        && Objects.equals(updatedAt, that.updatedAt)
-        && Objects.equals(enteredAt, that.enteredAt)
-        && Objects.equals(seq, that.seq)
-        && Objects.equals(isFinal, that.isFinal)
-        && Objects.equals(allowed, that.allowed)
-        && Objects.equals(deadline, that.deadline);
-  }
-
-  @Override
-  public int hashCode() {
-    return Objects.hash(
-        id,
-        machine,
-        machineVersion,
-        state,
-        version,
-        attributes,
-        createdAt,
-        updatedAt,
-        enteredAt,
-        seq,
-        isFinal,
-        allowed,
-        deadline);
-  }
-
   /**
    * One kind of consequence that a migration or an amendment has for orders.
    *
@@ -175,15 +70,10 @@ public record Order(
    * @param reasons Human-readable descriptions, each with the number of orders that it applies to.
    * @param consent The narrowest value of {@code accept} that covers all these reasons. It equals
    *     {@code kind}, except that it is {@code rules} if changed rules are the only reasons for
-   *     {@code enters}. If it is missing: null.
+   *     {@code enters}.
    */
   public record Hazard(
       String kind, long orders, List<String> examples, Map<String, Long> reasons, String consent) {
-    /** Creates a record without {@code consent} and later components. */
-    public Hazard(String kind, long orders, List<String> examples, Map<String, Long> reasons) {
-      this(kind, orders, examples, reasons, null);
-    }
-
     static Hazard of(Fields from) {
       return new Hazard(
           from.string("kind"),
@@ -191,21 +81,6 @@ public record Order(
           from.strings("examples"),
           from.mapOf("reasons"),
           from.string("consent"));
-    }
-
-    /** Ignores {@code consent} and later components. */
-    @Override
-    public boolean equals(Object other) {
-      return other instanceof Hazard that
-          && Objects.equals(kind, that.kind)
-          && Objects.equals(orders, that.orders)
-          && Objects.equals(examples, that.examples)
-          && Objects.equals(reasons, that.reasons);
-    }
-
-    @Override
-    public int hashCode() {
-      return Objects.hash(kind, orders, examples, reasons);
     }
   }
 }

@@ -189,7 +189,7 @@ final class QueueWorker {
   private boolean takeOrders() {
     long start = Clock.now();
     long end = idleEnd();
-    take.with("wait_ms", Math.max(0, Math.min(MAX_WAIT_MS, end - start)));
+    take.with("wait_ms", Math.clamp(end - start, 0, MAX_WAIT_MS));
     int free = countFreeSlots();
     boolean isTrial = breaker.isOpen();
     if (start < breaker.nextStart() && !loop.isClosed()) {

@@ -394,7 +394,7 @@ public final class QuorderClient implements AutoCloseable {
   public ConsumerInfo getConsumer(String name) {
     return loop.execute(
         new Command("consumer.list").with("name", name),
-        list -> list.objects("consumers", ConsumerInfo::of).get(0));
+        list -> list.objects("consumers", ConsumerInfo::of).getFirst());
   }
 
   /** Returns all consumers. */

@@ -5,7 +5,6 @@ package io.quorder;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * The effect of a command.
@@ -24,6 +23,8 @@ import java.util.Objects;
  * @param chosen With {@code first_of}: the value that was set, which is a string, a list or a map
  *     of counts. If it is missing: null.
  * @param hazards Only from {@code order.amend} with {@code explain}, unless it is a retry.
+ * @param preview Only from {@code order.transition} with {@code dry_run}. A dry run changes
+ *     nothing, so no event is stored under the receipt's {@code seq}. If it is missing: null.
  */
 public record Receipt(
     String id,
@@ -38,37 +39,8 @@ public record Receipt(
     long epoch,
     boolean replayed,
     Object chosen,
-    List<Hazard> hazards) {
-  /** Creates a record without {@code hazards} and later components. */
-  public Receipt(
-      String id,
-      String machine,
-      long machineVersion,
-      String event,
-      String from,
-      String to,
-      long version,
-      long seq,
-      Instant at,
-      long epoch,
-      boolean replayed,
-      Object chosen) {
-    this(
-        id,
-        machine,
-        machineVersion,
-        event,
-        from,
-        to,
-        version,
-        seq,
-        at,
-        epoch,
-        replayed,
-        chosen,
-        List.of());
-  }
-
+    List<Hazard> hazards,
+    Preview preview) {
   static Receipt of(Fields from) {
     return new Receipt(
         from.string("id"),
@@ -83,31 +55,25 @@ public record Receipt(
         from.integer("epoch"),
         from.bool("replayed"),
         from.get("chosen"),
-        from.objects("hazards", Hazard::of));
+        from.objects("hazards", Hazard::of),
+        from.object("preview", Preview::of));
   }
 
-  /** Ignores {@code hazards} and later components. */
-  @Override
-  public boolean equals(Object other) {
-    return other instanceof Receipt that
-        && Objects.equals(id, that.id)
-        && Objects.equals(machine, that.machine)
-        && Objects.equals(machineVersion, that.machineVersion)
-        && Objects.equals(event, that.event)
-        && Objects.equals(from, that.from)
-        && Objects.equals(to, that.to)
-        && Objects.equals(version, that.version)
-        && Objects.equals(seq, that.seq)
-        && Objects.equals(at, that.at)
-        && Objects.equals(epoch, that.epoch)
-        && Objects.equals(replayed, that.replayed)
-        && Objects.equals(chosen, that.chosen);
-  }
-
-  @Override
-  public int hashCode() {
-    return Objects.hash(
-        id, machine, machineVersion, event, from, to, version, seq, at, epoch, replayed, chosen);
+  /**
+   * The changes that an event would make.
+   *
+   * @param order The order after the event.
+   * @param events The event itself, and then its effects on other orders.
+   * @param omitted The number of effects missing from {@code events}, because the principal may not
+   *     use their machines or they do not fit into the message.
+   */
+  public record Preview(Order order, List<Event> events, long omitted) {
+    static Preview of(Fields from) {
+      return new Preview(
+          from.object("order", Order::of),
+          from.objects("events", Event::of),
+          from.integer("omitted"));
+    }
   }
 
   /**
@@ -119,15 +85,10 @@ public record Receipt(
    * @param reasons Human-readable descriptions, each with the number of orders that it applies to.
    * @param consent The narrowest value of {@code accept} that covers all these reasons. It equals
    *     {@code kind}, except that it is {@code rules} if changed rules are the only reasons for
-   *     {@code enters}. If it is missing: null.
+   *     {@code enters}.
    */
   public record Hazard(
       String kind, long orders, List<String> examples, Map<String, Long> reasons, String consent) {
-    /** Creates a record without {@code consent} and later components. */
-    public Hazard(String kind, long orders, List<String> examples, Map<String, Long> reasons) {
-      this(kind, orders, examples, reasons, null);
-    }
-
     static Hazard of(Fields from) {
       return new Hazard(
           from.string("kind"),
@@ -135,21 +96,6 @@ public record Receipt(
           from.strings("examples"),
           from.mapOf("reasons"),
           from.string("consent"));
-    }
-
-    /** Ignores {@code consent} and later components. */
-    @Override
-    public boolean equals(Object other) {
-      return other instanceof Hazard that
-          && Objects.equals(kind, that.kind)
-          && Objects.equals(orders, that.orders)
-          && Objects.equals(examples, that.examples)
-          && Objects.equals(reasons, that.reasons);
-    }
-
-    @Override
-    public int hashCode() {
-      return Objects.hash(kind, orders, examples, reasons);
     }
   }
 }

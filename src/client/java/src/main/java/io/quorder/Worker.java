@@ -65,7 +65,7 @@ final class Worker {
 
   private void readDefinition() {
     Command list = new Command("consumer.list").with("name", name).with("skip_lag", true).exempt();
-    consumer = loop.execute(list, page -> page.objects("consumers", ConsumerInfo::of).get(0));
+    consumer = loop.execute(list, page -> page.objects("consumers", ConsumerInfo::of).getFirst());
   }
 
   /** Returns a lease with its events, or null after the idle timeout. */
@@ -84,7 +84,7 @@ final class Worker {
         taken =
             awaitLease(
                 loop.start(
-                    take.with("wait_ms", Math.max(0, Math.min(MAX_WAIT_MS, end - Clock.now()))),
+                    take.with("wait_ms", Math.clamp(end - Clock.now(), 0, MAX_WAIT_MS)),
                     Function.identity(),
                     true));
       } catch (QuorderException e) {
@@ -100,7 +100,7 @@ final class Worker {
         return null;
       }
       if (taken.get("stopped") != null) {
-        Thread.sleep(Math.max(0, Math.min(STOPPED_PAUSE_MS, end - Clock.now())));
+        Thread.sleep(Math.clamp(end - Clock.now(), 0, STOPPED_PAUSE_MS));
       }
       take.with("request_id", null);
     }
@@ -234,10 +234,10 @@ final class Worker {
         if (owners.isEmpty()) {
           throw e;
         }
-        if (e.index() < 0 && owners.get(0) != owners.get(owners.size() - 1)) {
+        if (e.index() < 0 && owners.getFirst() != owners.getLast()) {
           // Probably all operations together are too many or too large. Report only the first step
           // that has some.
-          steps = steps.subList(0, steps.indexOf(owners.get(0)) + 1);
+          steps = steps.subList(0, steps.indexOf(owners.getFirst()) + 1);
         } else {
           owners.get(Math.max(0, e.index())).error = Lease.describe(e);
         }

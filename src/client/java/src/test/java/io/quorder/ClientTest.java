@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -156,12 +157,12 @@ class ClientTest {
         events: {create: {supplies: {stock: goods}}}
         """);
     client.create("d", "delivery", Map.of("goods", Map.of("mug", 3)));
-    Event event = client.history("d").stream().toList().get(0);
+    Event event = client.history("d").stream().toList().getFirst();
     assertEquals(Map.of("stock", Map.of("mug", new Event.Level(3, 0, 3, 0))), event.levels());
   }
 
   @Test
-  void recordsHaveAllKeysAndTheirReleasedEquality() {
+  void recordsHaveAllKeysAndCompareThem() {
     client.putConsumer("mail", new ConsumerConfig().enters("NEW").retries(Duration.ofSeconds(2)));
     ConsumerInfo consumer = client.getConsumer("mail");
     assertEquals(List.of("NEW"), consumer.enters());
@@ -175,6 +176,8 @@ class ClientTest {
     Order later = client.get("p");
     assertEquals(Set.of(earlier), Set.of(later));
     assertEquals(earlier.hashCode(), later.hashCode());
+    Order.Hazard rules = new Order.Hazard("enters", 1, List.of("p"), Map.of(), "rules");
+    assertNotEquals(rules, new Order.Hazard("enters", 1, List.of("p"), Map.of(), "enters"));
     assertEquals(new Counts(Map.of("NEW", 2L), 2, true), client.count("parcel"));
   }
 
@@ -381,7 +384,7 @@ class ClientTest {
     }
     assertInstanceOf(
         ClosedException.class,
-        assertThrows(CompletionException.class, calls.get(0)::join).getCause());
+        assertThrows(CompletionException.class, calls.getFirst()::join).getCause());
     assertThrows(ClosedException.class, () -> client.get("p"));
   }
 
@@ -440,7 +443,7 @@ class ClientTest {
     node.advance(Duration.ofMinutes(1));
     client.consume("mail", handler, UNTIL_IDLE);
     assertEquals(19, handled.size());
-    assertEquals("StackOverflowError", client.deadLetters("mail").toList().get(0).error());
+    assertEquals("StackOverflowError", client.deadLetters("mail").toList().getFirst().error());
   }
 
   @Test
@@ -457,7 +460,7 @@ class ClientTest {
     createParcels(3);
     node.advance(Duration.ofHours(1));
     assertEquals(0, client.putHold("audit"));
-    assertEquals("audit", client.retention().holds().get(0).get("name"));
+    assertEquals("audit", client.retention().holds().getFirst().get("name"));
     client.releaseHold("audit");
     Erasure erasure = client.forgetMatching("parcel", Map.of("owner", "ann"), "request");
     assertEquals(3, erasure.forgotten());
@@ -511,7 +514,7 @@ class ClientTest {
           throw new IOException("\u00fc".repeat(300));
         },
         UNTIL_IDLE);
-    FailedEvent dead = client.deadLetters("mail").toList().get(0);
+    FailedEvent dead = client.deadLetters("mail").toList().getFirst();
     assertTrue(dead.error().startsWith("IOException: \u00fc"));
     assertEquals(1, client.retryEvents("mail", List.of(dead.seq())));
     client.consumeWithOperations(

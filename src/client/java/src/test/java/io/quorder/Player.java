@@ -378,9 +378,11 @@ public final class Player {
     answer.putAll(
         map(
             "outcome",
-            error instanceof RefusedException
-                ? "refused"
-                : error instanceof FailedException ? "failed" : "unknown",
+            switch (error) {
+              case RefusedException _ -> "refused";
+              case FailedException _ -> "failed";
+              default -> "unknown";
+            },
             "code",
             error.code(),
             "message",

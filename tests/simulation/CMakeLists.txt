@@ -52,7 +52,8 @@ add_library(qo_simulation OBJECT
     story.c stream.c
     checks/acks.c checks/elections.c checks/model.c checks/roles.c checks/truth.c
     distance/distance.c
-    faults/changes.c faults/cuts.c faults/network.c faults/scenes.c faults/weather.c faults/wrong.c
+    faults/changes.c faults/cuts.c faults/network.c faults/scenes.c faults/upgrade.c faults/weather.c
+    faults/wrong.c
     jobs/coverage.c jobs/definitions.c jobs/jobs.c jobs/naive.c jobs/oracle.c jobs/searches.c jobs/workers.c
     jobs/writes.c
     ledger/auditor.c ledger/bookkeepers.c ledger/books.c ledger/counts.c ledger/ledger.c ledger/machines.c
@@ -224,6 +225,7 @@ simulation_finds_mistake(VOTE_NOT_PERSISTED 1000 consensus/raft/shim_write.c)
 simulation_finds_mistake(READ_WITHOUT_ROUND 200 consensus/leading/rounds.c)
 simulation_finds_mistake(READ_EARLIER_ROUND 1 consensus/leading/rounds.c CASE reads)
 simulation_finds_mistake(FOLLOWER_READ 20 engine/engine.c engine/reads.c)
+simulation_finds_mistake(OLD_MEMBERS_VOTE 200 engine/floor.c)
 simulation_finds_mistake(RESULT_OF_ANOTHER 20 engine/writes.c)
 simulation_finds_mistake(PROPOSED_TOO_LATE 200 engine/writes.c)
 simulation_finds_mistake(FORWARDED_TWICE 1000 engine/forward.c)

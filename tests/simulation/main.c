@@ -233,7 +233,8 @@ show_summary(const struct campaign *campaign)
                  " times no room, %" PRIu64 " flipped bits, %" PRIu64 " logs refused, %" PRIu64
                  " members begun again, %" PRIu64 " lost, %" PRIu64 " stuck, %" PRIu64
                  " leads handed over, %" PRIu64 " changes of members; %" PRIu64 " taken, %" PRIu64
-                 " leased, %" PRIu64 " heard; %" PRIu64 " wrong members\n",
+                 " leased, %" PRIu64 " heard; %" PRIu64 " wrong members; %" PRIu64
+                 " upgrades to the floor\n",
                  program, campaign->done, campaign->failed, simulated, real_us / 1000000,
                  counts->simulated_us / (uint64_t)(real_us > 0 ? real_us : 1), counts->acknowledged,
                  counts->refused, counts->replayed, counts->unknown, counts->reads, counts->fed,
@@ -241,7 +242,7 @@ show_summary(const struct campaign *campaign)
                  counts->snapshots, counts->storage_failures, counts->no_room, counts->flips,
                  counts->abstained, counts->installs, counts->lost, counts->stuck,
                  counts->transfers, counts->changes, counts->taken, counts->leased, counts->heard,
-                 counts->wrong);
+                 counts->wrong, counts->floor_steps);
 }
 
 static int

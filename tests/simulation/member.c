@@ -14,6 +14,7 @@
 #include "common/level.h"
 #include "common/limits.h"
 #include "faults/network.h"
+#include "faults/upgrade.h"
 #include "faults/wrong.h"
 #include "ground.h"
 #include "media/media.h"
@@ -325,7 +326,7 @@ begin_life(void *context)
                                           .cluster_id = "simulated",
                                           .shards = QO_SHARDS_DEFAULT};
     struct consensus_options consensus_options = {
-        .level = LEVEL_NEWEST,
+        .level = upgrade_is_pending(member->id) ? LEVEL_FLOOR - 1 : LEVEL_NEWEST,
         .log_bytes_max = options.hoarder == member->id ? 0 : options.log_bytes_max,
         .leads_last = (options.leads_last >> member->id & 1) != 0,
     };

@@ -19,6 +19,7 @@
 #include "common/hash.h"
 #include "events.h"
 #include "faults/cuts.h"
+#include "faults/upgrade.h"
 #include "faults/weather.h"
 #include "faults/wrong.h"
 #include "jobs/jobs.h"
@@ -356,6 +357,9 @@ run_seed(uint64_t seed, const struct run_options *given)
     if (given->ledger) {
         run_workload(&climate, (struct workload){ledger_start, ledger_stop, ledger_check_end});
         return;
+    }
+    if (members->old && !members->real_nodes) { /* The real handlers have no old release. */
+        upgrade_start(climate.faults_us * 2 / 3);
     }
     weather_start(&climate);
     model_start(seed);

@@ -14,6 +14,7 @@
 #include "consensus/parcels.h"
 #include "engine/engine.h"
 #include "faults/cuts.h"
+#include "faults/upgrade.h"
 #include "faults/wrong.h"
 #include "media/media.h"
 #include "member.h"
@@ -575,6 +576,7 @@ server_make(unsigned id)
 {
     struct server *server = mem_zalloc(sizeof *server);
     const struct engine_options options = {
+        .floor = upgrade_is_pending(id) ? LEVEL_1 : LEVEL_FLOOR,
         .client = {.context = server,
                    .present = present,
                    .decided = decided,

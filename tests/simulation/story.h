@@ -24,7 +24,7 @@ struct story_counts {
     uint64_t fed, fired, replayed, terms, crashes, torn, snapshots, storage_failures;
     uint64_t flips, lost, no_room, hints, stuck, transfers;
     uint64_t changes; /* Successful membership changes. */
-    uint64_t abstained, installs, wrong;
+    uint64_t abstained, installs, wrong, floor_steps;
     /* Orders that takers have received, and events that workers and listeners have. */
     uint64_t taken, leased, heard;
     uint64_t jobs[JOBS_COUNTS];

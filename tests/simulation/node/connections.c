@@ -97,8 +97,7 @@ handle_request(struct connection *connection, struct bytes message)
     }
     const struct arrival arrival = {.session = {connection->slot, 1},
                                     .started_us = node_now_us(node),
-                                    .is_above_level = !valid,
-                                    .names_connection = node->view->level >= LEVEL_7};
+                                    .is_above_level = !valid};
     if (!wire.notification) {
         QO_ASSERT(!connection->pending);
         connection->pending = true;

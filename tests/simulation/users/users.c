@@ -5,7 +5,6 @@
 
 #include "checks/model.h"
 #include "clients.h"
-#include "common/level.h"
 #include "faults/network.h"
 #include "member.h"
 #include "node/real_node.h"
@@ -51,15 +50,13 @@ static const char *
 work_left(bool with_workers)
 {
     static char text[80];
-    /* A cluster that was not upgraded has neither order.take nor consumers. */
-    bool upgraded = model_level() >= LEVEL_5;
     const char *users = "listeners";
     uint64_t seq = listeners_first_left();
-    if (seq == 0 && upgraded) {
+    if (seq == 0) {
         users = "takers";
         seq = takers_first_left();
     }
-    if (seq == 0 && upgraded && with_workers) {
+    if (seq == 0 && with_workers) {
         users = "workers";
         seq = workers_first_left();
     }

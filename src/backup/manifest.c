@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,22 +14,6 @@ enum { LINE_MAX = 512, VERSION = 2 };
 static const char first_line[] = "quorder-backup";
 
 /* -- Writing ----------------------------------------------------------------------------------- */
-
-static void put_line(struct buf *out, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static void
-put_line(struct buf *out, const char *format, ...)
-{
-    char line[LINE_MAX];
-    va_list arguments;
-    va_start(arguments, format);
-    int size = vsnprintf(line, sizeof line, format, arguments);
-    va_end(arguments);
-    QO_ASSERT(size > 0 && (size_t)size < sizeof line);
-    buf_append(out, line, (size_t)size);
-    buf_put_u8(out, '\n');
-}
 
 struct hex {
     char text[2 * sizeof(struct sha256) + 1];
@@ -55,29 +38,29 @@ manifest_write(const struct manifest *manifest, struct buf *out)
     QO_PRE(manifest->members_count <= QO_MEMBERS_MAX && manifest->shards <= QO_SHARDS_MAX);
     moment_to_text(manifest->at, time);
     /* Releases before 0.6.0 read only version 1. They cannot run a cluster with a lineage. */
-    put_line(out, "%s %d", first_line, manifest->lineage != 0 ? VERSION : 1);
-    put_line(out, "cluster %s", manifest->cluster_id);
-    put_line(out, "shards %" PRIu32, manifest->shards);
-    put_line(out, "index %" PRIu64, manifest->index);
-    put_line(out, "term %" PRIu64, manifest->term);
-    put_line(out, "seq %" PRIu64, manifest->seq);
-    put_line(out, "time %s", time);
-    put_line(out, "epoch %" PRIu32, manifest->epoch);
+    buf_format(out, "%s %d\n", first_line, manifest->lineage != 0 ? VERSION : 1);
+    buf_format(out, "cluster %s\n", manifest->cluster_id);
+    buf_format(out, "shards %" PRIu32 "\n", manifest->shards);
+    buf_format(out, "index %" PRIu64 "\n", manifest->index);
+    buf_format(out, "term %" PRIu64 "\n", manifest->term);
+    buf_format(out, "seq %" PRIu64 "\n", manifest->seq);
+    buf_format(out, "time %s\n", time);
+    buf_format(out, "epoch %" PRIu32 "\n", manifest->epoch);
     if (manifest->lineage != 0) {
-        put_line(out, "lineage %" PRIu32, manifest->lineage);
+        buf_format(out, "lineage %" PRIu32 "\n", manifest->lineage);
     }
-    put_line(out, "level %" PRIu32, manifest->level);
-    put_line(out, "digest %s", hex_of(&manifest->digest, sizeof manifest->digest).text);
+    buf_format(out, "level %" PRIu32 "\n", manifest->level);
+    buf_format(out, "digest %s\n", hex_of(&manifest->digest, sizeof manifest->digest).text);
     for (uint32_t i = 0; i < manifest->members_count; i++) {
-        put_line(out, "member %" PRIu32 " %s", manifest->members[i].id,
-                 manifest->members[i].address);
+        buf_format(out, "member %" PRIu32 " %s\n", manifest->members[i].id,
+                   manifest->members[i].address);
     }
     for (uint32_t i = 0; i < files_count; i++) {
-        put_line(out, "file %" PRIu64 " %s %s", files[i].size,
-                 hex_of(&files[i].checksum, sizeof files[i].checksum).text, files[i].name);
+        buf_format(out, "file %" PRIu64 " %s %s\n", files[i].size,
+                   hex_of(&files[i].checksum, sizeof files[i].checksum).text, files[i].name);
     }
     struct sha256 all = hash_sha256(bytes_make(out->data + begin, out->size - begin));
-    put_line(out, "checksum %s", hex_of(&all, sizeof all).text);
+    buf_format(out, "checksum %s\n", hex_of(&all, sizeof all).text);
 }
 
 /* -- Reading ----------------------------------------------------------------------------------- */

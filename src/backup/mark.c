@@ -11,6 +11,7 @@
 
 #include "common/assert.h"
 #include "common/directory.h"
+#include "common/file.h"
 #include "common/hash.h"
 #include "common/moment.h"
 
@@ -71,19 +72,13 @@ mark_read(struct series *series, char *why_out)
 bool
 mark_write(const struct segment *segment, int64_t time)
 {
-    char text[TEXT_SIZE], path[SERIES_PATH_MAX], part[SERIES_PATH_MAX + 8];
+    char text[TEXT_SIZE], path[SERIES_PATH_MAX];
     QO_PRE(segment->next > 0 && segment->synced_next == segment->next);
     write_text(segment->epoch, segment->next - 1, time, text);
     (void)snprintf(path, sizeof path, "%s/%s.followed", segment->directory, segment->cluster_id);
-    (void)snprintf(part, sizeof part, "%s.part", path);
-    int fd = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    size_t size = strlen(text);
-    bool written = fd >= 0 && write(fd, text, size) == (ssize_t)size && fsync(fd) == 0;
-    if (fd >= 0) {
-        (void)close(fd);
-    }
     /* If the directory were not synced, a crash could bring back an older mark. A restore tolerates
      * missing entries after the mark, so it would not notice damage to the entries between the
      * older mark and this one. */
-    return written && rename(part, path) == 0 && directory_sync(segment->directory);
+    return file_replace(path, ".part", bytes_text(text), 0600) &&
+           directory_sync(segment->directory);
 }

@@ -1,6 +1,6 @@
 qo_module(common
     SOURCES abbreviation.c arena.c assert.c attributes.c bytes.c clock.c dial.c directory.c entropy.c
-        error.c hash.c histogram.c host_port.c log.c moment.c nearest.c progress.c right.c ring.c source.c
+        error.c file.c hash.c histogram.c host_port.c log.c moment.c nearest.c progress.c right.c ring.c source.c
         clock_guard.c thread.c times.c
     HEADERS
         include/common/abbreviation.h
@@ -8,6 +8,7 @@ qo_module(common
         include/common/bytes.h include/common/clock.h include/common/dial.h
         include/common/clock_guard.h
         include/common/directory.h include/common/entropy.h include/common/error.h
+        include/common/file.h
         include/common/hash.h include/common/histogram.h include/common/host_port.h
         include/common/level.h include/common/limits.h include/common/list.h
         include/common/log.h include/common/moment.h include/common/progress.h

@@ -142,12 +142,17 @@ buf_put_bytes32(struct buf *buf, struct bytes bytes)
 void
 buf_format(struct buf *out, const char *format, ...)
 {
-    enum { LINE_MAX_BYTES = 512 };
     va_list arguments;
-    va_start(arguments, format);
-    int size =
-        vsnprintf((char *)buf_reserve(out, LINE_MAX_BYTES), LINE_MAX_BYTES, format, arguments);
-    va_end(arguments);
-    QO_ASSERT(size >= 0 && size < LINE_MAX_BYTES);
+    size_t room = 256;
+    int size;
+    for (;; room = (size_t)size + 1) {
+        va_start(arguments, format);
+        size = vsnprintf((char *)buf_reserve(out, room), room, format, arguments);
+        va_end(arguments);
+        QO_ASSERT(size >= 0);
+        if ((size_t)size < room) {
+            break;
+        }
+    }
     out->size += (size_t)size;
 }

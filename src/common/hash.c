@@ -18,33 +18,10 @@ hash_xxh64(struct bytes bytes)
     return XXH64(bytes.data, bytes.size, 0);
 }
 
-#if defined(__x86_64__)
-/* Up to this size, the processor's CRC instruction is faster than the vector code of ISA-L. */
-enum { CRC_SHORT_BYTES = 512 };
-
-__attribute__((target("sse4.2"))) static uint32_t
-crc32c_short(uint32_t crc, struct bytes bytes)
-{
-    size_t at = 0;
-    for (; at + 8 <= bytes.size; at += 8) {
-        crc = (uint32_t)__builtin_ia32_crc32di(crc, get_le64(bytes.data + at));
-    }
-    for (; at < bytes.size; at++) {
-        crc = __builtin_ia32_crc32qi(crc, bytes.data[at]);
-    }
-    return crc;
-}
-#endif
-
 uint32_t
 hash_crc32c_more(uint32_t crc, struct bytes bytes)
 {
     QO_PRE(bytes.size <= INT32_MAX);
-#if defined(__x86_64__)
-    if (bytes.size <= CRC_SHORT_BYTES && __builtin_cpu_supports("sse4.2")) {
-        return ~crc32c_short(~crc, bytes);
-    }
-#endif
     /* CRC-32C inverts the value before and after the calculation. crc32_iscsi() leaves this to its
      * caller. Its data parameter is not const, but the function only reads the data. */
     union {

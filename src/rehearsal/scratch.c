@@ -2,7 +2,6 @@
 #include "scratch.h"
 
 #include <errno.h>
-#include <fts.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,28 +11,13 @@
 #include <unistd.h>
 
 #include "common/bytes.h"
+#include "common/directory.h"
 
 /* A child process, the sweeper, removes the temporary directories. The parent sends their paths
  * over this socket. When the parent ends, even by a crash, the socket is closed, and the sweeper
  * starts to remove them. */
 static int to_sweeper = -1;
 static pid_t sweeper;
-
-static void
-remove_tree(char *path)
-{
-    char *roots[] = {path, NULL};
-    FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
-    if (tree == NULL) {
-        return;
-    }
-    for (FTSENT *file = fts_read(tree); file != NULL; file = fts_read(tree)) {
-        if (file->fts_info != FTS_D) { /* FTS returns a directory again after its files. */
-            (void)remove(file->fts_accpath);
-        }
-    }
-    (void)fts_close(tree);
-}
 
 /* Runs in the sweeper process. Collects paths until the parent process has ended, then removes the
  * directories. */
@@ -59,7 +43,7 @@ run_sweeper(int from_maker)
     for (size_t at = 0; at < paths.size;) {
         char *path = (char *)paths.data + at;
         at += strlen(path) + 1;
-        remove_tree(path);
+        (void)tree_remove(path);
     }
     _exit(0);
 }
@@ -133,6 +117,5 @@ scratch_make(struct scratch *scratch_out)
 void
 scratch_remove(const struct scratch *scratch)
 {
-    struct scratch gone = *scratch;
-    remove_tree(gone.path);
+    (void)tree_remove(scratch->path);
 }

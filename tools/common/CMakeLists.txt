@@ -25,7 +25,7 @@ target_link_libraries(qo_tools_results PUBLIC qo_client qo_tools PRIVATE qo_flag
 target_compile_definitions(qo_tools_results PRIVATE QO_TOOLS_VERSION="${PROJECT_VERSION}")
 
 add_library(qo_tools_pictures STATIC
-    pictures/graph.c pictures/layout.c pictures/print.c pictures/svg.c)
+    pictures/graph.c pictures/layout.c pictures/svg.c)
 target_sources(qo_tools_pictures PUBLIC
     FILE_SET HEADERS BASE_DIRS include FILES include/tools/picture.h)
 target_link_libraries(qo_tools_pictures PUBLIC qo_machine qo_common PRIVATE qo_flags)

@@ -12,8 +12,8 @@
 #include "cli/output.h"
 #include "commands.h"
 #include "common/clock.h"
+#include "common/file.h"
 #include "ctl.h"
-#include "replace_file.h"
 #include "tls/issue.h"
 #include "tools/json.h"
 
@@ -47,10 +47,10 @@ write_pair(const struct ctl *ctl, const char *directory, const char *name,
     if (!make_path(directory, name, "pem", cert) || !make_path(directory, name, "key", key)) {
         return EXIT_USAGE;
     }
-    if (!replace_file(key, buf_bytes(&pair->key), KEY_MODE)) {
+    if (!file_replace(key, NULL, buf_bytes(&pair->key), KEY_MODE)) {
         return report_errno(key);
     }
-    if (!replace_file(cert, buf_bytes(&pair->cert), CERT_MODE)) {
+    if (!file_replace(cert, NULL, buf_bytes(&pair->cert), CERT_MODE)) {
         return report_errno(cert);
     }
     const time_t expiry = (time_t)pair->expiry_s;

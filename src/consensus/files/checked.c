@@ -3,12 +3,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/assert.h"
 #include "common/directory.h"
+#include "common/file.h"
 #include "common/hash.h"
 #include "files/path.h"
 
@@ -17,22 +17,16 @@ enum { HEAD_BYTES = 8 };
 bool
 checked_write(const char *directory, const char *name, uint32_t magic, struct bytes content)
 {
-    char path[QO_PATH_MAX], fresh[QO_PATH_MAX];
+    char path[QO_PATH_MAX];
+    struct buf file = {0};
     QO_PRE(content.size < CHECKED_BYTES_MAX - HEAD_BYTES);
     path_in(directory, name, path);
-    int size = snprintf(fresh, sizeof fresh, "%s.new", path);
-    QO_ASSERT(size > 0 && size < (int)QO_PATH_MAX);
-    uint8_t head[HEAD_BYTES];
-    put_le32(head, magic);
-    put_le32(head + 4, hash_crc32c(content));
-    int fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0) {
-        return false;
-    }
-    bool written = write(fd, head, sizeof head) == (ssize_t)sizeof head &&
-                   write(fd, content.data, content.size) == (ssize_t)content.size && fsync(fd) == 0;
-    written = close(fd) == 0 && written;
-    return written && rename(fresh, path) == 0 && directory_sync(directory);
+    buf_put_le32(&file, magic);
+    buf_put_le32(&file, hash_crc32c(content));
+    buf_append(&file, content.data, content.size);
+    bool written = file_replace(path, ".new", buf_bytes(&file), 0600) && directory_sync(directory);
+    buf_free(&file);
+    return written;
 }
 
 void

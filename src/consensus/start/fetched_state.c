@@ -6,7 +6,6 @@
 #include "common/directory.h"
 #include "consensus/consensus.h"
 #include "files/path.h"
-#include "files/trees.h"
 
 static const char start_name[] = "start";
 static const uint32_t start_magic = 0x31425251; /* "QRB1" */

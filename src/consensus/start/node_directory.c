@@ -17,7 +17,6 @@
 #include "fetched_state.h"
 #include "files/checked.h"
 #include "files/path.h"
-#include "files/trees.h"
 #include "identity.h"
 #include "log/log_disk.h"
 #include "raft/io.h"

@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "files/trees.h"
+#include "common/directory.h"
 #include "lost/report.h"
 #include "store/files.h"
 

@@ -1,22 +1,20 @@
 /* See join_role.h. Thread: any. */
 #include "join_role.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/assert.h"
 #include "common/directory.h"
+#include "common/file.h"
 #include "common/limits.h"
 
 enum { ROLE_PATH_SIZE = QO_PATH_MAX + 16 };
 
 static void
-role_path(const char *directory, const char *suffix, char out[ROLE_PATH_SIZE])
+role_path(const char *directory, char out[ROLE_PATH_SIZE])
 {
-    int size = snprintf(out, ROLE_PATH_SIZE, "%s/joins%s", directory, suffix);
+    int size = snprintf(out, ROLE_PATH_SIZE, "%s/joins", directory);
     QO_PRE(size > 0 && size < ROLE_PATH_SIZE);
 }
 
@@ -24,37 +22,20 @@ static const char *const role_lines[] = {[JOIN_ROLE_REACHED] = "done\n",
                                          [JOIN_ROLE_VOTER] = "voter\n",
                                          [JOIN_ROLE_STANDBY] = "standby\n"};
 
-static bool
-write_synced(const char *path, const char *line)
-{
-    FILE *file = fopen(path, "we");
-    if (file == NULL) {
-        return false;
-    }
-    bool written = fputs(line, file) >= 0 && fflush(file) == 0 && fsync(fileno(file)) == 0;
-    return fclose(file) == 0 && written;
-}
-
 bool
 join_role_write(const char *directory, enum join_role role)
 {
-    char path[ROLE_PATH_SIZE], fresh[ROLE_PATH_SIZE];
-    role_path(directory, "", path);
-    role_path(directory, ".new", fresh);
-    if (!write_synced(fresh, role_lines[role]) || rename(fresh, path) != 0) {
-        int reason = errno;
-        (void)unlink(fresh);
-        errno = reason;
-        return false;
-    }
-    return directory_sync(directory);
+    char path[ROLE_PATH_SIZE];
+    role_path(directory, path);
+    return file_replace(path, ".new", bytes_text(role_lines[role]), 0600) &&
+           directory_sync(directory);
 }
 
 enum join_role
 join_role_read(const char *directory)
 {
     char path[ROLE_PATH_SIZE], line[16] = "";
-    role_path(directory, "", path);
+    role_path(directory, path);
     FILE *file = fopen(path, "re");
     bool read = file != NULL && fgets(line, sizeof line, file) != NULL;
     if (file != NULL) {

@@ -2,7 +2,6 @@
 #include "process/temporary.h"
 
 #include <errno.h>
-#include <fts.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <poll.h>
@@ -18,6 +17,7 @@
 #include <unistd.h>
 
 #include "common/assert.h"
+#include "common/directory.h"
 #include "common/limits.h"
 #include "consensus/consensus.h"
 
@@ -27,17 +27,7 @@ static int signals; /* A signalfd. */
 static void
 remove_directory(void)
 {
-    char *const roots[] = {directory, NULL};
-    FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
-    if (tree == NULL) {
-        return;
-    }
-    for (const FTSENT *entry; (entry = fts_read(tree)) != NULL;) {
-        if (entry->fts_info != FTS_D) { /* A directory appears again after its contents. */
-            (void)remove(entry->fts_path);
-        }
-    }
-    (void)fts_close(tree);
+    (void)tree_remove(directory);
 }
 
 /* The threads of the log and of RocksDB may create files at any moment, and treat a missing

@@ -20,7 +20,7 @@
 #include "common/assert.h"
 #include "common/bytes.h"
 #include "common/clock.h"
-#include "files/trees.h"
+#include "common/directory.h"
 #include "node.h"
 #include "support/ports.h"
 

@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-#include "files/trees.h"
+#include "common/directory.h"
 #include "start/formers.h"
 
 static void

@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "files/trees.h"
+#include "common/directory.h"
 #include "raft/configuration.h"
 #include "state.h"
 

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 
 #include "machine/outline.h"
-#include "print.h"
 #include "tools/picture.h"
 
 /* -- Labels ---------------------------------------------------------------------------------- */
@@ -26,7 +25,7 @@ static void
 put_mermaid_character(struct buf *out, char c)
 {
     if (strchr(":;#<>&\"%", c) != NULL) {
-        print_append(out, "#%u;", (unsigned)c);
+        buf_format(out, "#%u;", (unsigned)c);
     } else {
         buf_put_u8(out, (uint8_t)c);
     }
@@ -36,7 +35,7 @@ put_mermaid_character(struct buf *out, char c)
 static void
 put_words(struct buf *out, put_character_fn put_character, const char *before, struct bytes words)
 {
-    print_append(out, "%s", words.size == 0 ? "" : before);
+    buf_format(out, "%s", words.size == 0 ? "" : before);
     for (size_t i = 0; i < words.size; i++) {
         put_character(out, (char)words.data[i]);
     }
@@ -52,7 +51,7 @@ put_way(struct buf *out, put_character_fn put_character, const struct machine *m
     const struct machine_note note = machine_way_note(machine, way);
     put_words(out, put_character, "", machine_event_name(machine, shown.event));
     put_words(out, put_character, " ", bytes_text(note.when));
-    print_append(out, "%s", shown.restart ? " (restart)" : "");
+    buf_format(out, "%s", shown.restart ? " (restart)" : "");
     put_words(out, put_character, " / ", bytes_text(note.does));
 }
 
@@ -89,12 +88,12 @@ put_held_kinds(struct buf *out, const struct machine *machine, uint16_t state)
     uint32_t count = 0;
     for (uint16_t i = 0; i < machine_kind_count(machine); i++) {
         if (machine_state_holds(machine, state, i)) {
-            print_append(out, "%s%.*s", count == 0 ? " (" : ", ",
-                         BYTES_FORMAT(machine_kind_name(machine, i)));
+            buf_format(out, "%s%.*s", count == 0 ? " (" : ", ",
+                       BYTES_FORMAT(machine_kind_name(machine, i)));
             count++;
         }
     }
-    print_append(out, "%s", count > 0 ? ")" : "");
+    buf_format(out, "%s", count > 0 ? ")" : "");
 }
 
 /* -- Graphviz -------------------------------------------------------------------------------- */
@@ -107,13 +106,13 @@ put_dot_states(struct buf *out, const struct machine *machine)
         struct bytes name = machine_state_name(machine, i);
         struct buf held = {0};
         put_held_kinds(&held, machine, i);
-        print_append(out, "  \"%.*s\"", BYTES_FORMAT(name));
+        buf_format(out, "  \"%.*s\"", BYTES_FORMAT(name));
         if (held.size > 0) {
-            print_append(out, " [label=\"%.*s", BYTES_FORMAT(name));
-            buf_append(out, held.data, held.size); /* May be longer than print_append() allows. */
-            print_append(out, "\"]");
+            buf_format(out, " [label=\"%.*s", BYTES_FORMAT(name));
+            buf_append(out, held.data, held.size); /* May be longer than buf_format() allows. */
+            buf_format(out, "\"]");
         }
-        print_append(out, "%s;\n", machine_state_final(machine, i) ? " [peripheries=2]" : "");
+        buf_format(out, "%s;\n", machine_state_final(machine, i) ? " [peripheries=2]" : "");
         buf_free(&held);
     }
 }
@@ -123,44 +122,44 @@ put_dot_states(struct buf *out, const struct machine *machine)
 static void
 put_dot_arrow(struct buf *out, const struct machine *machine, struct machine_way way)
 {
-    print_append(out, "  \"%.*s\" -> \"%.*s\" [label=\"",
-                 BYTES_FORMAT(machine_state_name(machine, way.from)),
-                 BYTES_FORMAT(machine_state_name(machine, way.to)));
+    buf_format(out, "  \"%.*s\" -> \"%.*s\" [label=\"",
+               BYTES_FORMAT(machine_state_name(machine, way.from)),
+               BYTES_FORMAT(machine_state_name(machine, way.to)));
 }
 
 void
 picture_dot(const struct machine *machine, struct buf *out)
 {
     struct bytes name = machine_name(machine);
-    print_append(out, "digraph \"%.*s\" {\n", BYTES_FORMAT(name));
-    print_append(out, "  label=\"%.*s, version %" PRIu32 "\";\n", BYTES_FORMAT(name),
-                 machine_version(machine));
-    print_append(out, "  rankdir=LR;\n  node [shape=box, style=rounded];\n");
-    print_append(out, "  \"\" [shape=point];\n");
+    buf_format(out, "digraph \"%.*s\" {\n", BYTES_FORMAT(name));
+    buf_format(out, "  label=\"%.*s, version %" PRIu32 "\";\n", BYTES_FORMAT(name),
+               machine_version(machine));
+    buf_format(out, "  rankdir=LR;\n  node [shape=box, style=rounded];\n");
+    buf_format(out, "  \"\" [shape=point];\n");
     put_dot_states(out, machine);
     if (machine_creations_count(machine) == 0) {
-        print_append(out, "  \"\" -> \"%.*s\";\n",
-                     BYTES_FORMAT(machine_state_name(machine, machine_initial(machine))));
+        buf_format(out, "  \"\" -> \"%.*s\";\n",
+                   BYTES_FORMAT(machine_state_name(machine, machine_initial(machine))));
     }
     for (uint32_t i = 0; i < machine_creations_count(machine); i++) {
         uint16_t to = machine_creation_state(machine, i);
-        print_append(out, "  \"\" -> \"%.*s\" [label=\"",
-                     BYTES_FORMAT(machine_state_name(machine, to)));
+        buf_format(out, "  \"\" -> \"%.*s\" [label=\"",
+                   BYTES_FORMAT(machine_state_name(machine, to)));
         put_creation(out, put_dot_character, machine, i);
-        print_append(out, "\"];\n");
+        buf_format(out, "\"];\n");
     }
     for (uint32_t i = 0; i < machine_ways_count(machine); i++) {
         const struct machine_way way = machine_way(machine, i);
         put_dot_arrow(out, machine, way);
         put_way(out, put_dot_character, machine, i);
-        print_append(out, "\"];\n");
+        buf_format(out, "\"];\n");
         if (way.by_itself) {
             put_dot_arrow(out, machine, way);
             put_timeout(out, put_dot_character, machine, i);
-            print_append(out, "\", style=dashed];\n");
+            buf_format(out, "\", style=dashed];\n");
         }
     }
-    print_append(out, "}\n");
+    buf_format(out, "}\n");
 }
 
 /* -- Mermaid --------------------------------------------------------------------------------- */
@@ -170,13 +169,13 @@ put_mermaid_ways(struct buf *out, const struct machine *machine)
 {
     for (uint32_t i = 0; i < machine_ways_count(machine); i++) {
         const struct machine_way way = machine_way(machine, i);
-        print_append(out, "    s%u --> s%u: ", (unsigned)way.from, (unsigned)way.to);
+        buf_format(out, "    s%u --> s%u: ", (unsigned)way.from, (unsigned)way.to);
         put_way(out, put_mermaid_character, machine, i);
         if (way.by_itself) {
-            print_append(out, "\n    s%u --> s%u: ", (unsigned)way.from, (unsigned)way.to);
+            buf_format(out, "\n    s%u --> s%u: ", (unsigned)way.from, (unsigned)way.to);
             put_timeout(out, put_mermaid_character, machine, i);
         }
-        print_append(out, "\n");
+        buf_format(out, "\n");
     }
 }
 
@@ -185,26 +184,26 @@ put_mermaid_ways(struct buf *out, const struct machine *machine)
 void
 picture_mermaid(const struct machine *machine, struct buf *out)
 {
-    print_append(out, "---\ntitle: \"%.*s, version %" PRIu32 "\"\n---\n",
-                 BYTES_FORMAT(machine_name(machine)), machine_version(machine));
-    print_append(out, "stateDiagram-v2\n");
+    buf_format(out, "---\ntitle: \"%.*s, version %" PRIu32 "\"\n---\n",
+               BYTES_FORMAT(machine_name(machine)), machine_version(machine));
+    buf_format(out, "stateDiagram-v2\n");
     for (uint16_t i = 0; i < machine_state_count(machine); i++) {
-        print_append(out, "    state \"%.*s", BYTES_FORMAT(machine_state_name(machine, i)));
+        buf_format(out, "    state \"%.*s", BYTES_FORMAT(machine_state_name(machine, i)));
         put_held_kinds(out, machine, i);
-        print_append(out, "\" as s%u\n", (unsigned)i);
+        buf_format(out, "\" as s%u\n", (unsigned)i);
     }
     if (machine_creations_count(machine) == 0) {
-        print_append(out, "    [*] --> s%u\n", (unsigned)machine_initial(machine));
+        buf_format(out, "    [*] --> s%u\n", (unsigned)machine_initial(machine));
     }
     for (uint32_t i = 0; i < machine_creations_count(machine); i++) {
-        print_append(out, "    [*] --> s%u: ", (unsigned)machine_creation_state(machine, i));
+        buf_format(out, "    [*] --> s%u: ", (unsigned)machine_creation_state(machine, i));
         put_creation(out, put_mermaid_character, machine, i);
-        print_append(out, "\n");
+        buf_format(out, "\n");
     }
     put_mermaid_ways(out, machine);
     for (uint16_t i = 0; i < machine_state_count(machine); i++) {
         if (machine_state_final(machine, i)) {
-            print_append(out, "    s%u --> [*]\n", (unsigned)i);
+            buf_format(out, "    s%u --> [*]\n", (unsigned)i);
         }
     }
 }

@@ -9,7 +9,6 @@
 #include "common/assert.h"
 #include "layout.h"
 #include "machine/outline.h"
-#include "print.h"
 #include "tools/picture.h"
 
 /* Sizes in pixels. */
@@ -79,7 +78,7 @@ put_way_text(struct buf *out, const struct way_text *text)
     for (uint32_t i = 0; i < text->size; i++) {
         char c = text->text[i];
         if (c == '<' || c == '>' || c == '&') {
-            print_append(out, "&#%u;", (unsigned)c);
+            buf_format(out, "&#%u;", (unsigned)c);
         } else {
             buf_put_u8(out, (uint8_t)c);
         }
@@ -344,7 +343,7 @@ put_curve(struct drawing *drawing, double from_along, double from_across, double
     struct point a = point_at(drawing, middle, from_across);
     struct point b = point_at(drawing, middle, to_across);
     struct point end = point_at(drawing, to_along, to_across);
-    print_append(drawing->out, "C%.1f %.1f %.1f %.1f %.1f %.1f", a.x, a.y, b.x, b.y, end.x, end.y);
+    buf_format(drawing->out, "C%.1f %.1f %.1f %.1f %.1f %.1f", a.x, a.y, b.x, b.y, end.x, end.y);
 }
 
 static void
@@ -359,7 +358,7 @@ put_arrow(struct drawing *drawing, const struct arrow *arrow)
     double along = from->along + side * from->size_along / 2;
     double across = port_of(from, items[first].across);
     struct point begin = point_at(drawing, along, across);
-    print_append(drawing->out, "<path class=\"way\" d=\"M%.1f %.1f", begin.x, begin.y);
+    buf_format(drawing->out, "<path class=\"way\" d=\"M%.1f %.1f", begin.x, begin.y);
     for (uint32_t i = 0; i < arrow->count; i++) {
         uint32_t place = arrow->back ? first - i : first + i;
         const struct layout_item *item = &items[place];
@@ -369,14 +368,14 @@ put_arrow(struct drawing *drawing, const struct arrow *arrow)
                                               : 0;
         put_curve(drawing, along, across, item->along - side * half, item->across);
         struct point end = point_at(drawing, item->along + side * half, item->across);
-        print_append(drawing->out, "L%.1f %.1f", end.x, end.y);
+        buf_format(drawing->out, "L%.1f %.1f", end.x, end.y);
         along = item->along + side * half;
         across = item->across;
     }
     double head = 5; /* Length of the arrowhead, which is drawn after the end of the line. */
     put_curve(drawing, along, across, to->along - side * (to->size_along / 2 + head),
               port_of(to, items[last].across));
-    print_append(drawing->out, "\" marker-end=\"url(#head)\"/>\n");
+    buf_format(drawing->out, "\" marker-end=\"url(#head)\"/>\n");
 }
 
 static void
@@ -389,9 +388,9 @@ put_label(struct drawing *drawing, const struct arrow *arrow)
         struct machine_way way = machine_way(drawing->machine, i);
         if (way.from == arrow->from && way.to == arrow->to && !repeats_earlier_way(drawing, i)) {
             struct way_text text = way_text(drawing, i);
-            print_append(drawing->out, "<text class=\"event\" x=\"%.1f\" y=\"%.1f\">", at.x, y);
+            buf_format(drawing->out, "<text class=\"event\" x=\"%.1f\" y=\"%.1f\">", at.x, y);
             put_way_text(drawing->out, &text);
-            print_append(drawing->out, "</text>\n");
+            buf_format(drawing->out, "</text>\n");
             y += LINE_PX;
         }
     }
@@ -407,26 +406,26 @@ put_box(struct drawing *drawing, uint16_t state)
     double width = drawing->down ? item->size_across : item->size_along;
     double height = drawing->down ? item->size_along : item->size_across;
     double top = at.y - height / 2;
-    print_append(drawing->out, "<g class=\"state%s%s\" data-state=\"%.*s\">\n",
-                 machine_state_final(machine, state) ? " final" : "",
-                 state == machine_initial(machine) ? " initial" : "", BYTES_FORMAT(name));
-    print_append(drawing->out,
-                 "<rect x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\" rx=\"10\"/>\n"
-                 "<text class=\"name\" x=\"%.1f\" y=\"%.1f\">%.*s</text>\n"
-                 "<text class=\"count\" x=\"%.1f\" y=\"%.1f\"></text>\n",
-                 at.x - width / 2, top, width, height, at.x, top + BOX_PX / 2.0, BYTES_FORMAT(name),
-                 at.x, top + BOX_PX / 2.0 + 10);
+    buf_format(drawing->out, "<g class=\"state%s%s\" data-state=\"%.*s\">\n",
+               machine_state_final(machine, state) ? " final" : "",
+               state == machine_initial(machine) ? " initial" : "", BYTES_FORMAT(name));
+    buf_format(drawing->out,
+               "<rect x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\" rx=\"10\"/>\n"
+               "<text class=\"name\" x=\"%.1f\" y=\"%.1f\">%.*s</text>\n"
+               "<text class=\"count\" x=\"%.1f\" y=\"%.1f\"></text>\n",
+               at.x - width / 2, top, width, height, at.x, top + BOX_PX / 2.0, BYTES_FORMAT(name),
+               at.x, top + BOX_PX / 2.0 + 10);
     double y = top + BOX_PX + 4;
     for (uint32_t i = 0; i < machine_ways_count(machine); i++) {
         struct machine_way way = machine_way(machine, i);
         if (way.from == state && way.to == state) {
-            print_append(drawing->out,
-                         "<text class=\"event\" x=\"%.1f\" y=\"%.1f\">\u21bb %.*s</text>\n", at.x,
-                         y, BYTES_FORMAT(machine_event_name(machine, way.event)));
+            buf_format(drawing->out,
+                       "<text class=\"event\" x=\"%.1f\" y=\"%.1f\">\u21bb %.*s</text>\n", at.x, y,
+                       BYTES_FORMAT(machine_event_name(machine, way.event)));
             y += LINE_PX;
         }
     }
-    print_append(drawing->out, "</g>\n");
+    buf_format(drawing->out, "</g>\n");
 }
 
 static void
@@ -435,28 +434,27 @@ put_start(struct drawing *drawing)
     const struct layout *layout = &drawing->layout;
     struct point size = point_at(drawing, layout->size_along, layout->size_across);
     struct bytes name = machine_name(drawing->machine);
-    print_append(drawing->out,
-                 "<svg xmlns=\"http://www.w3.org/2000/svg\" role=\"img\" viewBox=\"0 0 %.0f %.0f\" "
-                 "width=\"%.0f\" height=\"%.0f\" aria-label=\"%.*s\">\n",
-                 size.x + PAD_PX, size.y + PAD_PX, size.x + PAD_PX, size.y + PAD_PX,
-                 BYTES_FORMAT(name));
-    print_append(drawing->out,
-                 "<style>\n"
-                 "svg{--line:#8a94a6;--text:#1c2430;--box:#fff;--edge:#c3cad6;--ground:#fff;"
-                 "background:var(--ground);font:600 13px system-ui,sans-serif}\n"
-                 "@media(prefers-color-scheme:dark){svg{--line:#75829a;--text:#e6eaf2;"
-                 "--box:#1f2733;--edge:#445064;--ground:#12171f}}\n");
-    print_append(drawing->out,
-                 "text{fill:var(--text);text-anchor:middle;dominant-baseline:central}\n"
-                 ".way{fill:none;stroke:var(--line);stroke-width:1.4}.head{fill:var(--line)}\n"
-                 ".event{font-weight:400;font-size:11.5px;stroke:var(--ground);stroke-width:5px;"
-                 "paint-order:stroke}.state .event{stroke:none}\n"
-                 ".state rect{fill:var(--box);stroke:var(--edge);stroke-width:1.5}\n"
-                 ".final rect{stroke-width:3.5}\n</style>\n");
-    print_append(drawing->out,
-                 "<defs><marker id=\"head\" viewBox=\"0 0 8 8\" refX=\"3\" refY=\"4\" "
-                 "markerWidth=\"7\" markerHeight=\"7\" orient=\"auto\">"
-                 "<path class=\"head\" d=\"M0 0L8 4L0 8z\"/></marker></defs>\n");
+    buf_format(drawing->out,
+               "<svg xmlns=\"http://www.w3.org/2000/svg\" role=\"img\" viewBox=\"0 0 %.0f %.0f\" "
+               "width=\"%.0f\" height=\"%.0f\" aria-label=\"%.*s\">\n",
+               size.x + PAD_PX, size.y + PAD_PX, size.x + PAD_PX, size.y + PAD_PX,
+               BYTES_FORMAT(name));
+    buf_format(drawing->out,
+               "<style>\n"
+               "svg{--line:#8a94a6;--text:#1c2430;--box:#fff;--edge:#c3cad6;--ground:#fff;"
+               "background:var(--ground);font:600 13px system-ui,sans-serif}\n"
+               "@media(prefers-color-scheme:dark){svg{--line:#75829a;--text:#e6eaf2;"
+               "--box:#1f2733;--edge:#445064;--ground:#12171f}}\n");
+    buf_format(drawing->out,
+               "text{fill:var(--text);text-anchor:middle;dominant-baseline:central}\n"
+               ".way{fill:none;stroke:var(--line);stroke-width:1.4}.head{fill:var(--line)}\n"
+               ".event{font-weight:400;font-size:11.5px;stroke:var(--ground);stroke-width:5px;"
+               "paint-order:stroke}.state .event{stroke:none}\n"
+               ".state rect{fill:var(--box);stroke:var(--edge);stroke-width:1.5}\n"
+               ".final rect{stroke-width:3.5}\n</style>\n");
+    buf_format(drawing->out, "<defs><marker id=\"head\" viewBox=\"0 0 8 8\" refX=\"3\" refY=\"4\" "
+                             "markerWidth=\"7\" markerHeight=\"7\" orient=\"auto\">"
+                             "<path class=\"head\" d=\"M0 0L8 4L0 8z\"/></marker></defs>\n");
 }
 
 void
@@ -479,7 +477,7 @@ picture_svg(const struct machine *machine, bool down, bool conditions, struct bu
     for (uint16_t i = 0; i < machine_state_count(machine); i++) {
         put_box(&drawing, i);
     }
-    print_append(out, "</svg>\n");
+    buf_format(out, "</svg>\n");
     mem_free(drawing.layout.items);
     mem_free(drawing.layout.links);
     mem_free(drawing.arrows);

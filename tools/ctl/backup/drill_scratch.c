@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
@@ -36,22 +35,12 @@ drill_scratch_path(const struct drill_scratch *scratch, const char *name, char o
     (void)snprintf(out, SERIES_PATH_MAX, "%s/%s", scratch->path, name);
 }
 
-/* Follows no symbolic link, and enters no other file system. */
 void
 drill_scratch_remove(const struct drill_scratch *scratch, const char *name)
 {
-    char path[SERIES_PATH_MAX], *roots[] = {path, NULL};
+    char path[SERIES_PATH_MAX];
     drill_scratch_path(scratch, name, path);
-    FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
-    if (tree == NULL) {
-        return;
-    }
-    for (const FTSENT *file; (file = fts_read(tree)) != NULL;) {
-        if (file->fts_info != FTS_D) { /* FTS returns a directory again after its files. */
-            (void)remove(file->fts_accpath);
-        }
-    }
-    (void)fts_close(tree);
+    (void)tree_remove(path);
 }
 
 /* Calls `each`, if it is not NULL, for every name but the marker. Returns whether there is none. */

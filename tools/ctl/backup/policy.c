@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "common/directory.h"
+#include "common/file.h"
 #include "common/limits.h"
-#include "replace_file.h"
 #include "tools/options.h"
 
 #define RECORD_FILE "keep.txt"
@@ -187,7 +187,7 @@ policy_record(struct policy *policy, const char *directory)
     make_record_path(directory, path);
     buf_append(&line, policy->value, strlen(policy->value));
     buf_put_u8(&line, '\n');
-    if (replace_file(path, buf_bytes(&line), RECORD_MODE) && directory_sync(directory)) {
+    if (file_replace(path, NULL, buf_bytes(&line), RECORD_MODE) && directory_sync(directory)) {
         policy->needs_record = false;
     } else if (!policy->is_failure_reported) {
         policy->is_failure_reported = true;

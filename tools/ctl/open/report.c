@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 
 #include "common/assert.h"
+#include "common/file.h"
 #include "open/opening.h"
-#include "replace_file.h"
 #include "tools/json.h"
 
 enum { REPORT_FORMAT = 1 };
@@ -142,7 +142,7 @@ opening_mark_report(const struct opening *opening)
     json_set(opening->report, "applied_to_epoch", json_integer(opening->epoch));
     char *text = json_dumps(opening->report, JSON_INDENT(2));
     QO_ASSERT(text != NULL);
-    if (!replace_file(path, bytes_text(text), file.st_mode & ACCESSPERMS)) {
+    if (!file_replace(path, NULL, bytes_text(text), file.st_mode & ACCESSPERMS)) {
         fprintf(stderr,
                 "Warning: cannot mark %s as applied: %s. A rerun may ask for a new report.\n",
                 opening->path, strerror(errno));

@@ -85,7 +85,8 @@ buf_append(struct buf *buf, const void *data, size_t size)
 
 void buf_clear(struct buf *buf); /* Empties it and keeps its memory. */
 void buf_free(struct buf *buf);
-/* Appends a formatted string, which must be shorter than 512 bytes. */
+/* Appends like printf(). A NUL follows, which the size does not count. No argument may point into
+ * `out`. */
 void buf_format(struct buf *out, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 static inline struct bytes

@@ -1,4 +1,4 @@
-/* directory: lists and syncs directories. Thread: any; blocks on disk. */
+/* directory: lists, syncs and removes directories. Thread: any; blocks on disk. */
 #ifndef COMMON_DIRECTORY_H
 #define COMMON_DIRECTORY_H
 
@@ -13,5 +13,10 @@ const char *directory_next(DIR *listing, int *error_out);
 /* Makes the names in a directory durable, after files were created, renamed or removed. Sets errno
  * if it returns false. */
 bool directory_sync(const char *path);
+
+/* Removes a file, or a directory with its contents. Follows no symbolic link, and enters no other
+ * file system. Returns true if the path no longer exists. Otherwise it has removed as much as it
+ * could, and errno has the first error. */
+bool tree_remove(const char *path);
 
 #endif

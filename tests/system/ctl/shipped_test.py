@@ -38,7 +38,7 @@ class Shipped(harness.Test):
         names = "|".join({path.stem.partition("@")[0] for path in OLDER})
         older = re.compile(rf"(?:cluster|quorder|\.\.)/machines\b|\b(?:{names})@\d+\.yaml")
         for pattern in GUIDES:
-            paths = set(ROOT.glob(pattern)) - {ROOT / "docs/reference/upgrade-notes.md"}
+            paths = set(ROOT.glob(pattern)) - {ROOT / "docs/changelog.md"}
             self.assertTrue(paths, pattern)
             for path in paths:
                 self.assertEqual(older.findall(path.read_text()), [], path)

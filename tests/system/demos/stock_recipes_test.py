@@ -11,7 +11,7 @@ import quorder
 import harness
 from system.manual import page
 
-NOTES = (harness.ROOT / "docs/reference/upgrade-notes.md").read_text()
+NOTES = (harness.ROOT / "docs/changelog.md").read_text()
 
 
 def definitions(recipe):

@@ -1,5 +1,5 @@
 """
-Goal: the manual describes the current cluster level. Only the upgrade notes and the protocol number levels.
+Goal: the manual describes the current cluster level. Only the changelog and the protocol number levels.
 Method: search all other pages for users, including their generated parts.
 """
 
@@ -9,7 +9,7 @@ import unittest
 from harness import ROOT
 
 PAGES = ("README.md", "docs/**/*.md", "cluster/**/*.md", "src/client/README.md", "src/client/*/README.md")
-UPGRADE_NOTES = ROOT / "docs/reference/upgrade-notes.md"
+CHANGELOG = ROOT / "docs/changelog.md"
 NUMBERED_LEVEL = re.compile(r"\blevels?(?:\]\([^)]*\))?\s+\d+", re.I)
 
 
@@ -18,7 +18,7 @@ class Levels(unittest.TestCase):
 
     def test_no_other_page_names_a_level(self):
         paths = {path for pattern in PAGES for path in ROOT.glob(pattern) if "node_modules" not in path.parts}
-        paths.remove(UPGRADE_NOTES)
+        paths.remove(CHANGELOG)
         self.assertEqual([f"{path.relative_to(ROOT)}: {found}" for path in sorted(paths)
                           for found in NUMBERED_LEVEL.findall(path.read_text())], [])
 

@@ -1,7 +1,7 @@
 """
 Goal: a shop with either earlier payment design can switch without losing a payment, and its files still work.
 Method: trade with version 2 of `purchase`, or version 1 of `remittance`, and run the commands of the
-upgrade notes.
+changelog.
 """
 
 import itertools
@@ -13,7 +13,7 @@ import harness
 from system.operations.hosts import blocks_of
 from system.payments import released, shop
 
-NOTES = (harness.ROOT / "docs/reference/upgrade-notes.md").read_text()
+NOTES = (harness.ROOT / "docs/changelog.md").read_text()
 MIGRATE, FROM_DIRECT, FROM_INCOMING, TO_REPORTS = (
     block for title in ("### Payment handlers", "### Disputes and failed refunds")
     for _, block in blocks_of(NOTES.partition(title)[2].partition("\n#")[0]))

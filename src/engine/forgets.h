@@ -9,9 +9,9 @@
  * So an order is forgotten a few seconds after it ends, even if the leader has changed. A command
  * that comes too early or twice does no harm.
  *
- * From level 6 on, the scan has two more jobs. It finds the rows of forgotten orders that retention
- * has removed; a COMMAND_FORGET deletes such a row. And after the upgrade, it finds the amendments
- * that have outlived their orders (struct store_repair).
+ * The scan has two more jobs. It finds the rows of forgotten orders that retention
+ * has removed; a COMMAND_FORGET deletes such a row. And after the upgrade from level 5, it finds
+ * the amendments that have outlived their orders (struct store_repair).
  *
  * It also proposes the commands for the period `forget` of each machine (apply/forget_due.h).
  *

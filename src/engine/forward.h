@@ -31,7 +31,7 @@
  *
  * Cancelling: if the client of a read disconnects after the read was sent, the follower reports the
  * id to the leader, which drops the read without an answer. The leader also drops a member's reads
- * when the link to it breaks. Leaders before 0.5.0 ignore the report. Writes are never cancelled.
+ * when the link to it breaks. Writes are never cancelled.
  *
  * Limits: QO_FORWARDS_MAX requests in flight, and QO_LINK_PARCELS_BYTES_MAX bytes of requests that
  * are not yet sent. Above that, requests fail with `overloaded`. If the link to a member is full,

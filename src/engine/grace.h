@@ -35,7 +35,7 @@ struct grace {
     int64_t left_us; /* The rest of the grace period at its end. If 0, so are the next three. */
     int64_t phase_began_at, phase_us;
     int64_t released_until;
-    bool is_estimate; /* `probed_at` is unknown, as in a report from an earlier release. */
+    bool is_estimate; /* `probed_at` is unknown, as in the file of release 0.5.0. */
 };
 
 struct grace_probe {

@@ -8,8 +8,7 @@
 #ifndef QO_SMALL_BOUNDS
 enum {
     SLICE_ROWS = 256, /* Guessed: about a millisecond. */
-    /* A slice is this long while a take has some orders, but fewer than its `limit`. So a take
-     * returns at least the orders that it would return below LEVEL_10. */
+    /* A slice is this long while a take has some orders, but fewer than its `limit`. */
     SLICE_ROWS_TO_FILL = QO_TAKE_LOOK_MAX,
     SLICE_EVENTS = 8192,
     RANGES_MAX = 1024,     /* In one set. */

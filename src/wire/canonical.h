@@ -3,8 +3,8 @@
  *
  * Every value has exactly one canonical encoding (include/PROTOCOL.md, "Values"). Integers have
  * their shortest form and are at most 2^63-1. Floats are finite binary64 numbers, and never -0.
- * Both bin and str become str, which must be UTF-8 without control characters (from cluster level 4
- * on, newlines and tabs are allowed). Maps at every depth have unique string keys, sorted by their
+ * Both bin and str become str, which must be UTF-8 without control characters other than newlines
+ * and tabs. Maps at every depth have unique string keys, sorted by their
  * bytes. Extension types are rejected, and so is a value with more than QO_NESTING_MAX containers
  * inside one another.
  *
@@ -49,7 +49,7 @@ canonical_whole(double number)
 bool canonical_value(struct wire_decoder *decoder, struct wire_reader *reader,
                      enum value_type *type_out, struct canonical_fault *fault);
 
-/* From LEVEL_4 on, converts the last value in decoder->values, which begins at `start`, to an
+/* Converts the last value in decoder->values, which begins at `start`, to an
  * integer if it is a float that equals one. For example, 3.0 becomes 3. That is safe even if the
  * machine declares the attribute as a `number`. That type treats 3 and 3.0 as the same value, and
  * it cannot be declared `unique`, so no unique index depends on the encoding. */

@@ -28,7 +28,7 @@
 #include "notes.h"
 
 /* Results are sent as notes (notes.h) in this format: flags (u8), duration of appends in ms
- * (le64). Releases before 0.4.0 treat a member with any flag as unfit. */
+ * (le64). */
 enum { FITNESS_BYTES = 9 };
 enum { FITNESS_DISK_LOW = 1, FITNESS_SLOW = 2, FITNESS_LEADS_LAST = 4, FITNESS_CATCHES_UP = 8 };
 

@@ -9,7 +9,7 @@
  * QO_DIGEST_ENTRIES. A member that knows its own digest after that entry compares, and replies with
  * it. A member that has not executed the entry yet ignores the note, so two members compare at the
  * position of the slower one. Each digest depends on all previous entries, so if a note is lost,
- * the next comparison still finds the difference. Releases before 0.4.0 compare only at marks.
+ * the next comparison still finds the difference.
  *
  * Verdict: a member that finds a difference asks all others about the same entry. It is wrong if a
  * majority of the voters agree on a digest that differs from its own (verdict.h). Without such a

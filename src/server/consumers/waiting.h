@@ -1,7 +1,7 @@
 /*
  * waiting: knows the workers that wait for events on any member, for consumer.list.
  *
- * A worker waits on the node to which it is connected (leases.h). From LEVEL_6 on, each member
+ * A worker waits on the node to which it is connected (leases.h). Each member
  * sends its waiting workers to the other members in a parcel of the kind PARCEL_WAITING: when they
  * change, and every second while there are any. The format:
  *

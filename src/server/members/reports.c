@@ -241,7 +241,7 @@ reports_parcel(struct node *node, uint32_t from, struct bytes body)
     }
     (void)snprintf(report.version, sizeof report.version, "%.*s", BYTES_FORMAT(version));
     read_views(reports, from, &cursor);
-    report.abstains = cursor_u8(&cursor) == 1; /* Missing in reports of older releases. */
+    report.abstains = cursor_u8(&cursor) == 1;
     struct received_report *slot = find_slot(reports, from);
     *slot = (struct received_report){from, report};
 }

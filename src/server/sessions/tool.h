@@ -1,9 +1,9 @@
 /*
  * tool: recognises Quorder's own tools by the `client` of their hello, which is NAME/VERSION, such
- * as "quorder-gate feed/0.4.0". The version is not a parameter, because older nodes reject unknown
- * ones. It is removed from the name, so that the labels of metrics stay the same after an update.
+ * as "quorder-gate feed/0.4.0". The version is removed from the name, so that the labels of metrics
+ * stay the same after an update.
  *
- * quorderctl sends only its name: a full node of 0.3.0 admits it by that exact string.
+ * quorderctl sends only its name.
  * Thread: any.
  */
 #ifndef SERVER_SESSIONS_TOOL_H

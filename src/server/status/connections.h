@@ -3,7 +3,7 @@
  * the warning `overloaded`.
  *
  * A request counts on the member to which its client is connected, even if that member forwards it.
- * From level 7 on, each member sends its QO_CONNECTIONS_LISTED_MAX busiest connections to the other
+ * Each member sends its QO_CONNECTIONS_LISTED_MAX busiest connections to the other
  * members every QO_REPORT_MS, as a PARCEL_CONNECTIONS. For each connection, the parcel has:
  *
  *   name:bytes8 principal:bytes8 address:bytes8 numbers:bytes8

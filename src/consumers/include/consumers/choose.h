@@ -39,7 +39,7 @@ struct choice_request {
     struct bytes name;       /* The name of the consumer. */
     struct bytes request_id; /* May be BYTES_NONE. */
     struct bytes actor;      /* Identifies the worker. May be BYTES_NONE. */
-    /* The worker's principal, which is checked by the rules of LEVEL_6. May be NULL. */
+    /* The worker's principal, which consumer_denies() checks. May be NULL. */
     const struct principal *principal;
     uint32_t limit; /* Up to QO_LIMIT_MAX. With 0, no events are chosen. */
     int64_t now;    /* The time that a log entry would get now. */

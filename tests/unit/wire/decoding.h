@@ -22,17 +22,6 @@ decode(const char *text, struct wire_request *request, struct wire_refusal *refu
     return wire_decode_request(&decoder, buf_bytes(&message), &arena, request, refusal);
 }
 
-static inline bool
-decode_at(uint32_t level, const char *text, struct wire_request *request,
-          struct wire_refusal *refusal)
-{
-    uint32_t before = decoder.level;
-    decoder.level = level;
-    bool right = decode(text, request, refusal);
-    decoder.level = before;
-    return right;
-}
-
 static inline struct wire_request
 decode_valid(const char *text)
 {

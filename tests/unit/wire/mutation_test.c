@@ -2,8 +2,7 @@
  * Goal: no bytes from a socket harm a node. Each stream is decoded or rejected, and decoded
  * requests are valid.
  * Method: 100,000 streams of random bytes and of valid requests in which bytes were changed,
- * removed, repeated, inserted or mixed. Each must have the properties of property.h: half of them
- * at the lowest cluster level (set of enabled features, common/level.h), the others at the newest.
+ * removed, repeated, inserted or mixed. Each must have the properties of property.h.
  */
 #include "support/test.h"
 
@@ -105,7 +104,7 @@ survives_mutated_streams(void **state)
         for (uint64_t changes = seed_below(&seed, 5); changes > 0; changes--) {
             mutate(&stream, &seed);
         }
-        property.decoder.level = n % 2 == 0 ? 0 : LEVEL_NEWEST;
+        property.decoder.level = LEVEL_NEWEST;
         wire_property_stream(&property, buf_bytes(&stream));
     }
     /* If nearly all or no streams were valid, the mutations would test nothing. */

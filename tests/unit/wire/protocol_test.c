@@ -84,7 +84,6 @@ static void
 put_hello(struct buf *buf)
 {
     wire_put_hello(buf, &(struct wire_hello){.protocol = 1,
-                                             .level = LEVEL_NEWEST,
                                              .server = text("quorderd 0.1.0"),
                                              .cluster_id = text("c-1"),
                                              .node_id = 1,

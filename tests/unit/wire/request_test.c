@@ -7,7 +7,6 @@
  */
 #include "support/test.h"
 
-#include "common/level.h"
 #include "common/limits.h"
 #include "decoding.h"
 #include "wire/reader.h"
@@ -270,10 +269,8 @@ checks_each_limit_exactly(void **state)
 }
 
 static void
-limits_the_attributes_by_the_level(void **state)
+limits_the_attributes(void **state)
 {
-    static const struct refusal_case small[] = {
-        {CREATE(", 'attributes': {'t': 'x'#16379}"), "attributes", 16384}};
     static const struct refusal_case large[] = {
         {CREATE(", 'attributes': {'t': 'x'#65529}"), NULL, 0},
         {CREATE(", 'attributes': {'t': 'x'#65530}"), "attributes", 65535},
@@ -282,11 +279,7 @@ limits_the_attributes_by_the_level(void **state)
         {CREATE(", 'attributes': {'t': 'x'#65533}"), "attributes", 65535},
     };
     (void)state;
-    decoder.level = LEVEL_12;
-    CHECK(small);
-    decoder.level = LEVEL_13;
     CHECK(large);
-    decoder.level = 0;
 }
 
 static void
@@ -420,49 +413,41 @@ an_error_names_the_control_character(void **state)
     }
 }
 
-/* Pairs of requests that have the same meaning from cluster level 4 on (common/level.h). */
+/* Pairs of requests that have the same meaning. */
 static const struct {
     const char *loose, *strict;
-    const char *field; /* The field in the error below level 4; NULL if `loose` is valid there. */
 } meant_alike[] = {
-    {CREATE(", 'attributes': []"), CREATE(""), "attributes"},
-    {"[0, 7, 'ping', [[]]]", "[0, 7, 'ping', []]", "message"},
-    {CREATE(", 'machine_version': 2.0"), CREATE(", 'machine_version': 2"), "machine_version"},
-    {MOVE(", 'expect_version': 0.0"), MOVE(", 'expect_version': 0"), "expect_version"},
-    {MOVE(", 'expect_version': -0.0"), MOVE(", 'expect_version': 0"), "expect_version"},
-    {MOVE(", 'timeout_ms': xca42c80000"), MOVE(", 'timeout_ms': 100"), "timeout_ms"},
+    {CREATE(", 'attributes': []"), CREATE("")},
+    {"[0, 7, 'ping', [[]]]", "[0, 7, 'ping', []]"},
+    {CREATE(", 'machine_version': 2.0"), CREATE(", 'machine_version': 2")},
+    {MOVE(", 'expect_version': 0.0"), MOVE(", 'expect_version': 0")},
+    {MOVE(", 'expect_version': -0.0"), MOVE(", 'expect_version': 0")},
+    {MOVE(", 'timeout_ms': xca42c80000"), MOVE(", 'timeout_ms': 100")},
     {CALL("order.get", "'id': 'a', 'as_of': 1767225600000000.0"),
-     CALL("order.get", "'id': 'a', 'as_of': 1767225600000000"), "as_of"},
+     CALL("order.get", "'id': 'a', 'as_of': 1767225600000000")},
     {CALL("order.get", "'id': 'a', 'min_seq': 9007199254740992.0"),
-     CALL("order.get", "'id': 'a', 'min_seq': 9007199254740992"), "min_seq"},
-    {CALL("feed.read", "'shards': [3.0]"), CALL("feed.read", "'shards': [3]"), "shards[0]"},
+     CALL("order.get", "'id': 'a', 'min_seq': 9007199254740992")},
+    {CALL("feed.read", "'shards': [3.0]"), CALL("feed.read", "'shards': [3]")},
     {CALL("feed.credit", "'subscription': 1, 'credit': 5.0"),
-     CALL("feed.credit", "'subscription': 1, 'credit': 5"), "credit"},
-    {CALL("hello", "'protocol': 1.0"), CALL("hello", "'protocol': 1"), "protocol"},
+     CALL("feed.credit", "'subscription': 1, 'credit': 5")},
+    {CALL("hello", "'protocol': 1.0"), CALL("hello", "'protocol': 1")},
     {CALL("order.list", "'machine': 'm', 'attribute': 'n', 'value': 5.0"),
-     CALL("order.list", "'machine': 'm', 'attribute': 'n', 'value': 5"), NULL},
-    {CREATE(", 'attributes': {'n': 5.0, 'm': -7.0}"), CREATE(", 'attributes': {'n': 5, 'm': -7}"),
-     NULL},
+     CALL("order.list", "'machine': 'm', 'attribute': 'n', 'value': 5")},
+    {CREATE(", 'attributes': {'n': 5.0, 'm': -7.0}"), CREATE(", 'attributes': {'n': 5, 'm': -7}")},
 };
 
 static void
-accepts_similar_types_from_level_4_on(void **state)
+accepts_similar_types(void **state)
 {
     struct buf loose = {0}, strict = {0};
     (void)state;
     for (size_t i = 0; i < sizeof meant_alike / sizeof meant_alike[0]; i++) {
-        const struct refusal_case below[] = {{meant_alike[i].loose, meant_alike[i].field, 0}};
-        CHECK(below);
-        decoder.level = LEVEL_1;
-        CHECK(below);
-        decoder.level = LEVEL_4;
         buf_clear(&loose);
         buf_clear(&strict);
         struct wire_request request = decode_valid(meant_alike[i].loose);
         wire_encode_request(&loose, &request);
         request = decode_valid(meant_alike[i].strict);
         wire_encode_request(&strict, &request);
-        decoder.level = 0;
         if (!bytes_equal(buf_bytes(&loose), buf_bytes(&strict))) {
             fail_msg("%s", meant_alike[i].loose);
         }
@@ -472,7 +457,7 @@ accepts_similar_types_from_level_4_on(void **state)
 }
 
 static void
-accepts_newlines_and_tabs_from_level_4_on(void **state)
+accepts_newlines_and_tabs(void **state)
 {
     static const struct refusal_case still_refused[] = {
         {CREATE(", 'reason': " TEXT_WITH("0d")), "reason", 0},
@@ -490,7 +475,6 @@ accepts_newlines_and_tabs_from_level_4_on(void **state)
         {"[0, 7, 'ping', [[1]]]", "message", 0},
     };
     (void)state;
-    decoder.level = LEVEL_4;
     CHECK(still_refused);
     struct wire_request r = decode_valid(
         CREATE(", 'reason': " TEXT_WITH("0a") ", 'attributes': {'n': [" TEXT_WITH("09") "]}"));
@@ -503,7 +487,6 @@ accepts_newlines_and_tabs_from_level_4_on(void **state)
         CALL("order.list", "'machine': 'm', 'attribute': 'n', 'value': " TEXT_WITH("0a")));
     is_text(r.value, "\xa3"
                      "a\nb");
-    decoder.level = 0;
 }
 
 static void
@@ -696,12 +679,12 @@ main(void)
         cmocka_unit_test(rejects_invalid_contents),
         cmocka_unit_test(an_error_has_the_path_in_a_batch),
         cmocka_unit_test(checks_each_limit_exactly),
-        cmocka_unit_test(limits_the_attributes_by_the_level),
+        cmocka_unit_test(limits_the_attributes),
         cmocka_unit_test(an_error_has_the_name_of_the_attribute),
         cmocka_unit_test(closes_the_connection_after_an_invalid_message),
         cmocka_unit_test(an_error_names_the_control_character),
-        cmocka_unit_test(accepts_similar_types_from_level_4_on),
-        cmocka_unit_test(accepts_newlines_and_tabs_from_level_4_on),
+        cmocka_unit_test(accepts_similar_types),
+        cmocka_unit_test(accepts_newlines_and_tabs),
         cmocka_unit_test(rejects_an_unknown_method),
         cmocka_unit_test(decodes_a_transition),
         cmocka_unit_test(sets_defaults),

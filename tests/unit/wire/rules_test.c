@@ -1,13 +1,11 @@
 /*
- * Goal: a node rejects the methods and parameters of level 4 (common/level.h) while its cluster has
- * a lower level. The optional keys of results are omitted if they have no value.
- * Method: a table of requests at both levels, just under and just over each limit; decoded fields;
- * encoded results.
+ * Goal: a node checks the parameters of lists, takes and resources. The optional keys of results are
+ * omitted if they have no value.
+ * Method: a table of requests, just under and just over each limit; decoded fields; encoded results.
  */
 #include "support/test.h"
 
 #include "common/hash.h"
-#include "common/level.h"
 #include "common/limits.h"
 #include "decoding.h"
 #include "wire/response.h"
@@ -28,81 +26,78 @@ static const struct {
     const char *text;
     const char *field; /* The field in the error; NULL if the request is valid. */
     int64_t limit;     /* The limit in the error; 0 if it has none. */
-    /* The parameter that is unknown below level 4, or NULL if the whole method is unknown. */
-    const char *key;
 } shapes[] = {
-    {LIST(", 'match': {'c': 'x', 'n': 5}"), NULL, 0, "match"},
-    {LIST(", 'match': {}"), NULL, 0, "match"},
-    {LIST(", 'match': {'c': nil}"), "match.c", 0, "match"},
-    {LIST(", 'match': 'c'"), "match", 0, "match"},
-    {LIST(", 'match': {'c': 'x'}, 'attribute': 'c', 'value': 'x'"), "match", 0, "match"},
-    {LIST(", 'states': ['A', 'B', 'A']"), NULL, 0, "states"},
-    {LIST(", 'states': []"), NULL, 0, "states"},
-    {LIST(", 'states': ['A!']"), "states[0]", 0, "states"},
-    {LIST(", 'states': ['A'], 'state': 'A'"), "states", 0, "states"},
-    {LIST(", 'entered_after': 5, 'entered_before': 6"), NULL, 0, "entered_after"},
-    {LIST(", 'entered_after': 'x'"), "entered_after", 0, "entered_after"},
-    {LIST(", 'descending': true"), NULL, 0, "descending"},
-    {COUNT(""), NULL, 0, NULL},
-    {COUNT(", 'match': {'c': 'x'}, 'min_seq': 5, 'consistency': 'local'"), NULL, 0, NULL},
-    {COUNT(", 'state': 'A'"), "state", 0, NULL},
-    {CALL("order.count", "'match': {'c': 'x'}"), "machine", 0, NULL},
-    {CALL("feed.read", "'ids': ['a b', 'a b']"), NULL, 0, "ids"},
-    {CALL("feed.read", "'ids': []"), NULL, 0, "ids"},
-    {CALL("feed.read", "'ids': ['x'*256]"), NULL, 0, "ids"},
-    {CALL("feed.read", "'ids': ['x'*257]"), "ids", 256, "ids"},
-    {CALL("feed.read", "'ids': ['x'#129]"), "ids[0]", 128, "ids"},
-    {CALL("feed.read", "'ids': 'x'"), "ids", 0, "ids"},
-    {CALL("feed.subscribe", "'credit': 1, 'ids': ['x']"), NULL, 0, "ids"},
-    {TAKE(""), NULL, 0, NULL},
-    {TAKE(", 'limit': 100, 'wait_ms': 60000, 'actor': 'w', 'attributes': {'a': nil}"), NULL, 0,
-     NULL},
-    {TAKE(", 'limit': 101"), "limit", 100, NULL},
-    {TAKE(", 'limit': 0"), "limit", 0, NULL},
-    {TAKE(", 'wait_ms': 60001"), "wait_ms", 60000, NULL},
-    {TAKE(", 'match': {'a': nil}"), "match.a", 0, NULL},
-    {TAKE(", 'actor': 'timer'"), "actor", 0, NULL},
-    {TAKE(", 'request_id': 'r'"), "request_id", 0, NULL},
-    {CALL("order.take", "'machine': 'm', 'state': 'A'"), "event", 0, NULL},
-    {CALL("order.take", "'machine': 'm', 'event': 'e'"), "state", 0, NULL},
-    {CALL("order.refusals", ""), NULL, 0, NULL},
+    {LIST(", 'match': {'c': 'x', 'n': 5}"), NULL, 0},
+    {LIST(", 'match': {}"), NULL, 0},
+    {LIST(", 'match': {'c': nil}"), "match.c", 0},
+    {LIST(", 'match': 'c'"), "match", 0},
+    {LIST(", 'match': {'c': 'x'}, 'attribute': 'c', 'value': 'x'"), "match", 0},
+    {LIST(", 'states': ['A', 'B', 'A']"), NULL, 0},
+    {LIST(", 'states': []"), NULL, 0},
+    {LIST(", 'states': ['A!']"), "states[0]", 0},
+    {LIST(", 'states': ['A'], 'state': 'A'"), "states", 0},
+    {LIST(", 'entered_after': 5, 'entered_before': 6"), NULL, 0},
+    {LIST(", 'entered_after': 'x'"), "entered_after", 0},
+    {LIST(", 'descending': true"), NULL, 0},
+    {COUNT(""), NULL, 0},
+    {COUNT(", 'match': {'c': 'x'}, 'min_seq': 5, 'consistency': 'local'"), NULL, 0},
+    {COUNT(", 'state': 'A'"), "state", 0},
+    {CALL("order.count", "'match': {'c': 'x'}"), "machine", 0},
+    {CALL("feed.read", "'ids': ['a b', 'a b']"), NULL, 0},
+    {CALL("feed.read", "'ids': []"), NULL, 0},
+    {CALL("feed.read", "'ids': ['x'*256]"), NULL, 0},
+    {CALL("feed.read", "'ids': ['x'*257]"), "ids", 256},
+    {CALL("feed.read", "'ids': ['x'#129]"), "ids[0]", 128},
+    {CALL("feed.read", "'ids': 'x'"), "ids", 0},
+    {CALL("feed.subscribe", "'credit': 1, 'ids': ['x']"), NULL, 0},
+    {TAKE(""), NULL, 0},
+    {TAKE(", 'limit': 100, 'wait_ms': 60000, 'actor': 'w', 'attributes': {'a': nil}"), NULL, 0},
+    {TAKE(", 'limit': 101"), "limit", 100},
+    {TAKE(", 'limit': 0"), "limit", 0},
+    {TAKE(", 'wait_ms': 60001"), "wait_ms", 60000},
+    {TAKE(", 'match': {'a': nil}"), "match.a", 0},
+    {TAKE(", 'actor': 'timer'"), "actor", 0},
+    {TAKE(", 'request_id': 'r'"), "request_id", 0},
+    {CALL("order.take", "'machine': 'm', 'state': 'A'"), "event", 0},
+    {CALL("order.take", "'machine': 'm', 'event': 'e'"), "state", 0},
+    {CALL("order.refusals", ""), NULL, 0},
     {CALL("order.refusals", "'machine': 'm', 'id': 'a', 'codes': ['not_unique'], 'limit': 5, "
                             "'cursor': 'c', 'min_seq': 1"),
-     NULL, 0, NULL},
-    {CALL("order.refusals", "'codes': [205]"), "codes[0]", 0, NULL},
-    {MOVE(", 'first_of': {'d': ['x', 'y']}"), NULL, 0, "first_of"},
-    {MOVE(", 'first_of': {'d': ['x'*64]}, 'attributes': {'e': 1}"), NULL, 0, "first_of"},
-    {MOVE(", 'first_of': {'d': ['x'*65]}"), "first_of.d", 64, "first_of"},
-    {MOVE(", 'first_of': {'d': [{'a': 1, 'b': 1}, {'c': 2}]}"), NULL, 0, "first_of"},
-    {MOVE(", 'first_of': {'d': ['x', {'c': 2}]}"), "first_of.d", 0, "first_of"},
-    {MOVE(", 'first_of': {'d': [['x', 'y'], ['z'], []]}"), NULL, 0, "first_of"},
-    {MOVE(", 'first_of': {'d': [['x', 5]]}"), "first_of.d", 0, "first_of"},
-    {MOVE(", 'first_of': {'d': [['x'], 'y']}"), "first_of.d", 0, "first_of"},
-    {MOVE(", 'first_of': {'d': []}"), "first_of.d", 0, "first_of"},
-    {MOVE(", 'first_of': {'d': 'x'}"), "first_of.d", 0, "first_of"},
-    {MOVE(", 'first_of': {'d': ['x', 5]}"), "first_of.d", 0, "first_of"},
-    {MOVE(", 'first_of': {'d': ['x'#128]}"), NULL, 0, "first_of"},
-    {MOVE(", 'first_of': {'d': ['x'#129]}"), "first_of.d", 0, "first_of"},
-    {MOVE(", 'first_of': {'d': ['']}"), "first_of.d", 0, "first_of"},
-    {MOVE(", 'first_of': {}"), "first_of", 0, "first_of"},
-    {MOVE(", 'first_of': {'d': ['x'], 'e': ['x']}"), "first_of", 0, "first_of"},
-    {MOVE(", 'first_of': {'d': ['x']}, 'attributes': {'d': 'y'}"), "first_of.d", 0, "first_of"},
+     NULL, 0},
+    {CALL("order.refusals", "'codes': [205]"), "codes[0]", 0},
+    {MOVE(", 'first_of': {'d': ['x', 'y']}"), NULL, 0},
+    {MOVE(", 'first_of': {'d': ['x'*64]}, 'attributes': {'e': 1}"), NULL, 0},
+    {MOVE(", 'first_of': {'d': ['x'*65]}"), "first_of.d", 64},
+    {MOVE(", 'first_of': {'d': [{'a': 1, 'b': 1}, {'c': 2}]}"), NULL, 0},
+    {MOVE(", 'first_of': {'d': ['x', {'c': 2}]}"), "first_of.d", 0},
+    {MOVE(", 'first_of': {'d': [['x', 'y'], ['z'], []]}"), NULL, 0},
+    {MOVE(", 'first_of': {'d': [['x', 5]]}"), "first_of.d", 0},
+    {MOVE(", 'first_of': {'d': [['x'], 'y']}"), "first_of.d", 0},
+    {MOVE(", 'first_of': {'d': []}"), "first_of.d", 0},
+    {MOVE(", 'first_of': {'d': 'x'}"), "first_of.d", 0},
+    {MOVE(", 'first_of': {'d': ['x', 5]}"), "first_of.d", 0},
+    {MOVE(", 'first_of': {'d': ['x'#128]}"), NULL, 0},
+    {MOVE(", 'first_of': {'d': ['x'#129]}"), "first_of.d", 0},
+    {MOVE(", 'first_of': {'d': ['']}"), "first_of.d", 0},
+    {MOVE(", 'first_of': {}"), "first_of", 0},
+    {MOVE(", 'first_of': {'d': ['x'], 'e': ['x']}"), "first_of", 0},
+    {MOVE(", 'first_of': {'d': ['x']}, 'attributes': {'d': 'y'}"), "first_of.d", 0},
     {BATCH(", 'first_of': {'d': ['x']}"), NULL, 0, "operations[0].first_of"},
     {BATCH(", 'first_of': {'d': 5}"), "operations[0].first_of.d", 0, "operations[0].first_of"},
-    {CALL("resource.put", "'kind': 'k', 'name': 'n', 'capacity': 0"), NULL, 0, NULL},
-    {CALL("resource.put", "'kind': 'k', 'name': 'n', 'capacity': 9007199254740992"), NULL, 0, NULL},
+    {CALL("resource.put", "'kind': 'k', 'name': 'n', 'capacity': 0"), NULL, 0},
+    {CALL("resource.put", "'kind': 'k', 'name': 'n', 'capacity': 9007199254740992"), NULL, 0},
     {CALL("resource.put", "'kind': 'k', 'name': 'n', 'capacity': 9007199254740993"), "capacity",
-     QO_COUNT_MAX, NULL},
-    {CALL("resource.put", "'kind': 'k', 'name': 'n', 'capacity': -1"), "capacity", 0, NULL},
-    {CALL("resource.put", "'kind': 'k', 'name': 'n'"), "capacity", 0, NULL},
-    {CALL("resource.put", "'kind': 'k', 'capacity': 1"), "name", 0, NULL},
-    {CALL("resource.put", "'kind': 'k/', 'name': 'n', 'capacity': 1"), "kind", 0, NULL},
-    {CALL("resource.put", "'kind': 'k', 'name': 'n'#129, 'capacity': 1"), "name", 128, NULL},
-    {CALL("resource.get", "'kind': 'k', 'names': ['n'*256]"), NULL, 0, NULL},
-    {CALL("resource.get", "'kind': 'k', 'names': ['n'*257]"), "names", 256, NULL},
-    {CALL("resource.get", "'kind': 'k', 'names': []"), "names", 0, NULL},
-    {CALL("resource.list", "'kind': 'k', 'limit': 1000, 'cursor': 'n'"), NULL, 0, NULL},
-    {CALL("resource.list", "'limit': 1000"), "kind", 0, NULL},
+     QO_COUNT_MAX},
+    {CALL("resource.put", "'kind': 'k', 'name': 'n', 'capacity': -1"), "capacity", 0},
+    {CALL("resource.put", "'kind': 'k', 'name': 'n'"), "capacity", 0},
+    {CALL("resource.put", "'kind': 'k', 'capacity': 1"), "name", 0},
+    {CALL("resource.put", "'kind': 'k/', 'name': 'n', 'capacity': 1"), "kind", 0},
+    {CALL("resource.put", "'kind': 'k', 'name': 'n'#129, 'capacity': 1"), "name", 128},
+    {CALL("resource.get", "'kind': 'k', 'names': ['n'*256]"), NULL, 0},
+    {CALL("resource.get", "'kind': 'k', 'names': ['n'*257]"), "names", 256},
+    {CALL("resource.get", "'kind': 'k', 'names': []"), "names", 0},
+    {CALL("resource.list", "'kind': 'k', 'limit': 1000, 'cursor': 'n'"), NULL, 0},
+    {CALL("resource.list", "'limit': 1000"), "kind", 0},
 };
 enum { SHAPES = sizeof shapes / sizeof shapes[0] };
 
@@ -127,46 +122,23 @@ accepts_requests_up_to_the_limits(void **state)
 }
 
 static void
-accepts_since_from_level_4_on(void **state)
+accepts_since(void **state)
 {
     static const char *const wrong[] = {"0", "-1", "1.5", "'now'"};
     struct wire_request request, bare;
     struct wire_refusal refusal;
     (void)state;
-    assert_true(decode_at(LEVEL_4, MOVE(""), &bare, &refusal));
+    assert_true(decode(MOVE(""), &bare, &refusal));
     assert_int_equal(bare.operations->since, 0);
     struct wire_content content = bare.operations->content;
-    assert_true(decode_at(LEVEL_4, MOVE(", 'since': 5"), &request, &refusal));
+    assert_true(decode(MOVE(", 'since': 5"), &request, &refusal));
     assert_int_equal(request.operations->since, 5);
     assert_memory_not_equal(request.operations->content.bytes, content.bytes, sizeof content.bytes);
-    assert_false(decode_at(LEVEL_1, MOVE(", 'since': 5"), &request, &refusal));
-    is_text(refusal.failure.field, "since");
-    is_text(refusal.failure.reason, "level");
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         char text[128];
         (void)snprintf(text, sizeof text, MOVE(", 'since': %s"), wrong[i]);
-        assert_false(decode_at(LEVEL_4, text, &request, &refusal));
+        assert_false(decode(text, &request, &refusal));
         is_text(refusal.failure.field, "since");
-    }
-}
-
-/* Below level 4, a node returns the same errors as an older release that does not know these
- * methods and parameters. But it adds the reason `level`. */
-static void
-rejects_new_methods_and_parameters_below_level_4(void **state)
-{
-    (void)state;
-    for (size_t i = 0; i < SHAPES; i++) {
-        struct wire_request request;
-        struct wire_refusal refusal;
-        assert_false(decode_at(LEVEL_1, shapes[i].text, &request, &refusal));
-        const struct wire_failure *f = &refusal.failure;
-        const char *key = shapes[i].key;
-        if (f->error != (key == NULL ? QO_UNKNOWN_METHOD : QO_BAD_REQUEST) ||
-            !bytes_equal(f->reason, bytes_text(WIRE_REASON_LEVEL)) ||
-            (key != NULL && !bytes_equal(f->field, bytes_text(key)))) {
-            fail_msg("%s: %.*s", shapes[i].text, BYTES_FORMAT(f->message));
-        }
     }
 }
 
@@ -303,8 +275,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(accepts_requests_up_to_the_limits),
-        cmocka_unit_test(accepts_since_from_level_4_on),
-        cmocka_unit_test(rejects_new_methods_and_parameters_below_level_4),
+        cmocka_unit_test(accepts_since),
         cmocka_unit_test(parameter_first_of_is_part_of_the_request_hash),
         cmocka_unit_test(decodes_the_fields),
         cmocka_unit_test(encodes_what_it_decodes),

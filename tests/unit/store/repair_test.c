@@ -2,7 +2,7 @@
  * Goal: the repair (repair.h) runs once after each time that an earlier release has written to the
  *     store, survives restarts, and deletes only stale index rows.
  * Method: the test writes the rows that an earlier release would leave into a real store.
- *     tests/release/upgrades/repair_test.py uses the release itself.
+ *     tests/compat/check-data has stores of the release itself.
  */
 #include "support/test.h"
 

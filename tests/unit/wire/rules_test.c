@@ -1,7 +1,7 @@
 /*
- * Goal: a node checks the parameters of lists, takes and resources. The optional keys of results are
- * omitted if they have no value.
- * Method: a table of requests, just under and just over each limit; decoded fields; encoded results.
+ * Goal: a node checks the parameters of lists, takes and resources. The optional keys of results
+ * are omitted if they have no value. Method: a table of requests, just under and just over each
+ * limit; decoded fields; encoded results.
  */
 #include "support/test.h"
 
@@ -82,8 +82,8 @@ static const struct {
     {MOVE(", 'first_of': {}"), "first_of", 0},
     {MOVE(", 'first_of': {'d': ['x'], 'e': ['x']}"), "first_of", 0},
     {MOVE(", 'first_of': {'d': ['x']}, 'attributes': {'d': 'y'}"), "first_of.d", 0},
-    {BATCH(", 'first_of': {'d': ['x']}"), NULL, 0, "operations[0].first_of"},
-    {BATCH(", 'first_of': {'d': 5}"), "operations[0].first_of.d", 0, "operations[0].first_of"},
+    {BATCH(", 'first_of': {'d': ['x']}"), NULL, 0},
+    {BATCH(", 'first_of': {'d': 5}"), "operations[0].first_of.d", 0},
     {CALL("resource.put", "'kind': 'k', 'name': 'n', 'capacity': 0"), NULL, 0},
     {CALL("resource.put", "'kind': 'k', 'name': 'n', 'capacity': 9007199254740992"), NULL, 0},
     {CALL("resource.put", "'kind': 'k', 'name': 'n', 'capacity': 9007199254740993"), "capacity",

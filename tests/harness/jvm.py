@@ -18,7 +18,9 @@ LIBRARIES = OUTPUT / "classpath.txt"
 EXAMPLES = (PROJECT / "examples" / "First.java", ROOT / "cluster" / "examples" / "Shop.java")
 # Short programs need much less processor time with these options.
 FRUGAL = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
-UNREACHABLE = re.compile("Could not transfer (artifact|metadata)|failed to transfer from")
+# Maven also warns about optional files that a registry does not have, which must not hide a failure.
+UNREACHABLE = re.compile(r"^\[ERROR\].*(Could not transfer (artifact|metadata)|failed to transfer from)",
+                         re.M)
 
 
 @contextlib.contextmanager

@@ -244,11 +244,11 @@ different_content_gives_different_checksum(void **state)
 /* -- Opening --------------------------------------------------------------------------------- */
 
 static const char *const files[] = {
-    "cluster/machines/bench.yaml",           "cluster/machines/checkout.yaml",
-    "cluster/machines/delivery.yaml",        "cluster/machines/food-delivery.yaml",
-    "cluster/machines/marketplace.yaml",     "cluster/machines/order.yaml",
-    "cluster/machines/order-tracking.yaml",  "cluster/machines/order@2.yaml",
-    "cluster/machines/food-delivery@2.yaml",
+    "cluster/definitions/bench.yaml",          "cluster/definitions/checkout.yaml",
+    "cluster/definitions/delivery.yaml",       "cluster/definitions/food-delivery.yaml",
+    "cluster/definitions/marketplace.yaml",    "cluster/definitions/order.yaml",
+    "cluster/definitions/order-tracking.yaml", "tests/support/definitions/order@1.yaml",
+    "tests/support/definitions/order@2.yaml",
 };
 
 /* A kind of resource can use an attribute of type `list`, whose strings name the resources.
@@ -354,7 +354,7 @@ examples_of_the_manual_compile(void **state)
 static void
 rejects_shorter_and_longer_forms(void **state)
 {
-    struct machine *machine = open_file("cluster/machines/food-delivery.yaml");
+    struct machine *machine = open_file("cluster/definitions/food-delivery.yaml");
     struct bytes form = machine_compiled(machine);
     (void)state;
     for (size_t size = 0; size < form.size; size++) {

@@ -660,13 +660,12 @@ shipped_machines_have_no_other_warnings(void **state)
 {
     (void)state;
     static struct machine_findings found;
-    static const char *const names[] = {
-        "bench",           "checkout",      "delivery",         "food-delivery", "marketplace",
-        "order-tracking",  "order",         "payment",          "checkout@2",    "delivery@2",
-        "food-delivery@2", "marketplace@2", "order-tracking@2", "order@2"};
+    static const char *const names[] = {"bench",         "checkout",    "delivery",
+                                        "food-delivery", "marketplace", "order-tracking",
+                                        "order",         "payment"};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         char path[64];
-        (void)snprintf(path, sizeof path, "cluster/machines/%s.yaml", names[i]);
+        (void)snprintf(path, sizeof path, "cluster/definitions/%s.yaml", names[i]);
         char *text = read_text(path);
         struct buf compiled = {0};
         assert_int_equal(machine_check(bytes_text(text), NULL, &compiled, &found), QO_OK);

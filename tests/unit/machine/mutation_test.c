@@ -1,6 +1,6 @@
 /*
  * Goal: the compiler has the property in property.h for any text.
- * Method: the definitions in cluster/machines with a few characters, words or lines changed.
+ * Method: the definitions in cluster/definitions with a few characters, words or lines changed.
  */
 #include "support/test.h"
 
@@ -58,7 +58,7 @@ read_sources(void **state)
     glob_t found;
     char piece[4096];
     (void)state;
-    assert_int_equal(glob(QO_SOURCE_DIR "/cluster/machines/*.yaml", 0, NULL, &found), 0);
+    assert_int_equal(glob(QO_SOURCE_DIR "/cluster/definitions/*.yaml", 0, NULL, &found), 0);
     for (size_t i = 0; i < found.gl_pathc && i < SOURCES_MAX; i++) {
         FILE *file = fopen(found.gl_pathv[i], "r");
         assert_non_null(file);

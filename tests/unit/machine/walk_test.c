@@ -1,12 +1,13 @@
 /*
- * Goal: the machines in cluster/machines accept exactly the intended events in each state, and each
- * event leads to the intended state.
+ * Goal: the machines in cluster/definitions accept exactly the intended events in each state, and
+ * each event leads to the intended state.
  *
  * Method: a table for each machine, written by hand and not taken from the compiled form. Every
  * pair of state and event is tried; a pair that is not in the table must be refused.
  */
 #include "support/test.h"
 
+#include "common/arena.h"
 #include "unit/machine/support.h"
 
 struct way {
@@ -36,6 +37,7 @@ struct expectation {
 #define SECONDS INT64_C(1000000)
 #define MINUTES (60 * SECONDS)
 #define HOURS (60 * MINUTES)
+#define DAYS (24 * HOURS)
 
 /* -- Expectations ---------------------------------------------------------------------------- */
 
@@ -64,8 +66,15 @@ static const struct way order_ways[] = {
     {"SHIPPED", "deliver", "DELIVERED", "", false},
     {"SHIPPED", "return", "RETURNED", "return_reason=DAMAGED", false},
     {"DELIVERED", "return", "RETURNED", "refund_cents=5 return_reason=CHANGED_MIND", false},
+    {"DELIVERED", "complete", "COMPLETED", "", false},
+    {"CANCELLED", "pay", "PAID_LATE", "payment_id=P1", false},
+    {"CANCELLED", "close", "CLOSED", "", false},
+    {"PAID_LATE", "reopen", "PAID", "", false},
+    {"PAID_LATE", "refund", "CLOSED", "refund_cents=100", false},
 };
-static const struct timeout order_timeouts[] = {{"CREATED", "expire", 30 * MINUTES}};
+static const struct timeout order_timeouts[] = {{"CREATED", "expire", 30 * MINUTES},
+                                                {"DELIVERED", "complete", 30 * DAYS},
+                                                {"CANCELLED", "close", 30 * DAYS}};
 
 static const struct way food_delivery_ways[] = {
     {"PLACED", "confirm", "CONFIRMED", "prep_minutes=20", false},
@@ -80,14 +89,16 @@ static const struct way food_delivery_ways[] = {
     {"PREPARING", "cancel", "CANCELLED", "", false},
     {"READY", "assign_driver", "DRIVER_ASSIGNED", "distance_km=3 driver_id=D1", false},
     {"READY", "cancel", "CANCELLED", "", false},
-    {"DRIVER_ASSIGNED", "assign_driver", "DRIVER_ASSIGNED", "driver_id=D2", false},
+    {"DRIVER_ASSIGNED", "assign_driver", "DRIVER_ASSIGNED", "driver_id=D2", true},
+    {"DRIVER_ASSIGNED", "no_answer", "REJECTED", "", false},
     {"DRIVER_ASSIGNED", "unassign_driver", "READY", "driver_id=nil", false},
     {"DRIVER_ASSIGNED", "pick_up", "PICKED_UP", "", false},
     {"DRIVER_ASSIGNED", "cancel", "CANCELLED", "", false},
     {"PICKED_UP", "deliver", "DELIVERED", "left_at_the_door=true", false},
     {"PICKED_UP", "cancel", "REFUNDED", "cancel_reason=cold refund_cents=900", false},
 };
-static const struct timeout food_delivery_timeouts[] = {{"PLACED", "no_answer", 5 * MINUTES}};
+static const struct timeout food_delivery_timeouts[] = {{"PLACED", "no_answer", 5 * MINUTES},
+                                                        {"DRIVER_ASSIGNED", "no_answer", HOURS}};
 
 static const struct way checkout_ways[] = {
     {"SHIPPING", "enter_shipping", "PAYMENT", "reserved_until=5 shipping_address={}", false},
@@ -105,18 +116,21 @@ static const struct way checkout_ways[] = {
     {"PLACING", "fail", "FAILED", "error=declined", false},
     {"PLACING", "no_answer", "FAILED", "", false},
     {"FAILED", "confirm", "CONFIRMED", "order_id=O2", false},
+    {"FAILED", "give_up", "LEFT", "", false},
     {"FAILED", "retry", "PAYMENT", "error=nil reserved_until=13 shipping_address={}", false},
 };
 static const struct timeout checkout_timeouts[] = {{"SHIPPING", "expire", 30 * MINUTES},
                                                    {"PAYMENT", "expire", 30 * MINUTES},
                                                    {"REVIEW", "expire", 30 * MINUTES},
-                                                   {"PLACING", "no_answer", 2 * MINUTES}};
+                                                   {"PLACING", "no_answer", 2 * MINUTES},
+                                                   {"FAILED", "give_up", 30 * DAYS}};
 
 static const struct way delivery_ways[] = {
     {"CREATED", "pick_up", "PICKED_UP", "delivery_order_number=N1", false},
     {"PICKED_UP", "deliver", "DELIVERED", "", false},
     {"PICKED_UP", "fail", "DELIVERY_FAILED", "failure_reason=LOST", false},
     {"DELIVERED", "confirm", "DELIVERY_CONFIRMED", "", false},
+    {"DELIVERY_FAILED", "try_again", "REPLACED", "next_id=D2", false},
     {"DELIVERY_FAILED", "escalate", "PENDING_BY_OPERATOR", "", false},
 };
 static const struct timeout delivery_timeouts[] = {{"DELIVERED", "confirm", 72 * HOURS}};
@@ -150,16 +164,17 @@ static const struct way marketplace_ways[] = {
 #define WAYS(table) table, sizeof(table) / sizeof(table)[0]
 
 static const struct expectation expectations[] = {
-    {"cluster/machines/order-tracking.yaml",
-     "CANCELLED* CONFIRMED >CREATED DELIVERED* OUT_FOR_DELIVERY PACKED SHIPPED",
+    {"cluster/definitions/order-tracking.yaml",
+     "CANCELLED* CONFIRMED >CREATED DELIVERED* OUT_FOR_DELIVERY PACKED RETURNED* SHIPPED",
      "attempt_failed cancel confirm deliver locate out_for_delivery pack ship",
      "customer_id=C1 order_number=N1", "carrier=POST tracking_number=T0", WAYS(order_tracking_ways),
      NULL, 0},
-    {"cluster/machines/order.yaml", "CANCELLED* >CREATED DELIVERED PAID RETURNED* SHIPPED",
-     "cancel correct deliver expire pay return ship",
+    {"cluster/definitions/order.yaml",
+     "CANCELLED CLOSED* COMPLETED* >CREATED DELIVERED PAID PAID_LATE RETURNED* SHIPPED",
+     "cancel close complete correct deliver expire pay refund reopen return ship",
      "currency=CHF customer_id=C1 items=[] total_cents=100", "payment_id=P0 tracking_id=T0",
      WAYS(order_ways), WAYS(order_timeouts)},
-    {"cluster/machines/food-delivery.yaml",
+    {"cluster/definitions/food-delivery.yaml",
      "CANCELLED* CONFIRMED DELIVERED* DRIVER_ASSIGNED PICKED_UP >PLACED PREPARING READY REFUNDED* "
      "REJECTED*",
      "assign_driver cancel confirm delay deliver no_answer pick_up prepare ready reject "
@@ -167,19 +182,22 @@ static const struct expectation expectations[] = {
      "customer_id=C1 items=[] payment_id=P1 restaurant_id=R1 total_cents=2500",
      "driver_id=D0 prep_minutes=5 refund_cents=1", WAYS(food_delivery_ways),
      WAYS(food_delivery_timeouts)},
-    {"cluster/machines/checkout.yaml", "CONFIRMED* FAILED PAYMENT PLACING REVIEW >SHIPPING",
-     "back confirm enter_payment enter_shipping expire fail no_answer place renew retry",
+    {"cluster/definitions/checkout.yaml",
+     "CONFIRMED* FAILED LEFT* PAYMENT PLACING REVIEW >SHIPPING",
+     "back confirm enter_payment enter_shipping expire fail give_up no_answer place renew retry",
      "basket=[] customer_id=C1 reserved_until=4",
      "order_id=O0 payment_method=CARD shipping_address={}", WAYS(checkout_ways),
      WAYS(checkout_timeouts)},
-    {"cluster/machines/delivery.yaml",
-     ">CREATED DELIVERED DELIVERY_CONFIRMED* DELIVERY_FAILED PENDING_BY_OPERATOR* PICKED_UP",
-     "confirm deliver escalate fail pick_up", "customer_id=C1 ordering_id=O1 payment_id=P1",
+    {"cluster/definitions/delivery.yaml",
+     ">CREATED DELIVERED DELIVERY_CONFIRMED* DELIVERY_FAILED PENDING_BY_OPERATOR* PICKED_UP "
+     "REPLACED*",
+     "confirm deliver escalate fail pick_up try_again",
+     "customer_id=C1 ordering_id=O1 payment_id=P1",
      "delivery_order_number=N0 failure_reason=DAMAGED", WAYS(delivery_ways),
      WAYS(delivery_timeouts)},
-    {"cluster/machines/bench.yaml", ">A B", "back go", "", "note=y", WAYS(bench_ways),
+    {"cluster/definitions/bench.yaml", ">A B", "back go", "", "note=y", WAYS(bench_ways),
      WAYS(bench_timeouts)},
-    {"cluster/machines/marketplace.yaml",
+    {"cluster/definitions/marketplace.yaml",
      "approved canceled* >created delivered* invoiced processing shipped unavailable*",
      "approve cancel deliver invoice mark_unavailable process ship",
      "customer_id=C1 estimated_at=9 purchased_at=1", "approved_at=2 carrier_at=3 delivered_at=4",
@@ -263,14 +281,16 @@ static void
 compare_creation(const struct expectation *want, const struct machine *machine)
 {
     struct buf brought = {0}, out = {0};
+    struct arena arena = {0};
     struct machine_step step;
     struct machine_refusal refusal;
     put_list(&brought, want->create);
-    const struct machine_command command = {.brought = buf_bytes(&brought)};
+    const struct machine_command command = {.brought = buf_bytes(&brought), .arena = &arena};
     assert_int_equal(machine_create(machine, &command, &out, &step, &refusal), QO_OK);
     assert_int_equal(step.to, machine_initial(machine));
     buf_free(&brought);
     buf_free(&out);
+    arena_free(&arena);
 }
 
 /* Decides an event and compares the result with the table. Returns whether it was accepted. */
@@ -323,12 +343,15 @@ accepts_exactly_the_expected_events(void **state)
                 const struct way *way = find_expected_transition(
                     want, machine_state_name(machine, from), machine_event_name(machine, event));
                 struct buf held = {0}, brought = {0};
+                struct arena arena = {0};
                 put_attributes_before_event(&held, want, way == NULL ? "" : way->bring);
                 put_list(&brought, way == NULL ? "" : way->bring);
                 struct machine_command command = {.state = from,
                                                   .event = event,
                                                   .held = buf_bytes(&held),
-                                                  .brought = buf_bytes(&brought)};
+                                                  .brought = buf_bytes(&brought),
+                                                  .id = bytes_text("O1"),
+                                                  .arena = &arena};
                 if (compare_step(want, machine, &command, way)) {
                     assert_true(listed < count && events[listed] == event);
                     listed++;
@@ -336,6 +359,7 @@ accepts_exactly_the_expected_events(void **state)
                 }
                 buf_free(&held);
                 buf_free(&brought);
+                arena_free(&arena);
             }
             assert_int_equal(listed, count);
         }

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 
-#include "common/level.h"
 #include "fuzz.h"
 #include "tables/plan.h"
 #include "tables/records.h"
@@ -64,8 +63,7 @@ check_records(struct records *records)
             char why[PLAN_WHY_SIZE];
             QO_POST(record.id != NULL && json_is_object(record.attributes));
             QO_POST(record.state >= 0 && record.state < (int32_t)machine_state_count(machine));
-            (void)plan_place(machine, LEVEL_NEWEST, (uint16_t)record.state, record.attributes,
-                             &step, why);
+            (void)plan_place(machine, (uint16_t)record.state, record.attributes, &step, why);
         }
         record_release(&record);
     }

@@ -55,10 +55,9 @@ record_reject(struct record *record, const char *format, ...)
 }
 
 bool
-record_check_sizes(struct record *record, int64_t level)
+record_check_sizes(struct record *record)
 {
     char why[SIZES_WHY_SIZE];
-    return record->problem == NULL &&
-           (sizes_check(record->machine, record->attributes, level, why) ||
-            record_reject(record, "%s", why));
+    return record->problem == NULL && (sizes_check(record->machine, record->attributes, why) ||
+                                       record_reject(record, "%s", why));
 }

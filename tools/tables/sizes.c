@@ -3,39 +3,22 @@
 
 #include <stdio.h>
 
-#include "common/attributes.h"
-#include "common/level.h"
+#include "common/limits.h"
 #include "tables/counts.h"
 #include "tools/json.h"
 #include "wire/writer.h"
 
-/* Writes the limit. Mentions the next level only if it would accept `needed`. */
-static void
-format_limit(char *out, size_t size, size_t needed, uint32_t limit, uint32_t newest_limit)
-{
-    if (needed <= newest_limit) {
-        (void)snprintf(out, size, "%u, or %u after `quorderctl cluster upgrade`", limit,
-                       newest_limit);
-    } else {
-        (void)snprintf(out, size, "%u", limit);
-    }
-}
-
 static bool
-check_names(const struct machine *machine, json_t *attributes, int64_t level,
-            char why[SIZES_WHY_SIZE])
+check_names(const struct machine *machine, json_t *attributes, char why[SIZES_WHY_SIZE])
 {
-    const uint32_t limit = level >= FEATURE_LARGE_ORDERS ? QO_COUNTS_MAX : QO_NAMES_MAX;
     for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
         struct bytes name = machine_attribute_name(machine, i);
         size_t count =
             json_object_size(json_object_getn(attributes, (const char *)name.data, name.size));
-        if (count > limit && counts_is_type(machine_attribute_type(machine, i))) {
-            char text[64];
-            format_limit(text, sizeof text, count, limit, QO_COUNTS_MAX);
+        if (count > QO_COUNTS_MAX && counts_is_type(machine_attribute_type(machine, i))) {
             (void)snprintf(why, SIZES_WHY_SIZE,
-                           "`%.*s` has %zu names; an order can count at most %s",
-                           BYTES_FORMAT(name), count, text);
+                           "`%.*s` has %zu names; an order can count at most %u",
+                           BYTES_FORMAT(name), count, QO_COUNTS_MAX);
             return false;
         }
     }
@@ -66,19 +49,16 @@ encoded_size(json_t *attributes)
 }
 
 bool
-sizes_check(const struct machine *machine, json_t *attributes, int64_t level,
-            char why[SIZES_WHY_SIZE])
+sizes_check(const struct machine *machine, json_t *attributes, char why[SIZES_WHY_SIZE])
 {
-    if (!check_names(machine, attributes, level, why)) {
+    if (!check_names(machine, attributes, why)) {
         return false;
     }
-    const uint32_t limit = attributes_max((uint32_t)level);
     const size_t size = encoded_size(attributes);
-    if (size > limit) {
-        char text[64];
-        format_limit(text, sizeof text, size, limit, QO_ATTRIBUTES_MAX);
+    if (size > QO_ATTRIBUTES_MAX) {
         (void)snprintf(why, SIZES_WHY_SIZE,
-                       "the attributes have %zu bytes; the limit of an order is %s", size, text);
+                       "the attributes have %zu bytes; the limit of an order is %u", size,
+                       QO_ATTRIBUTES_MAX);
     }
-    return size <= limit;
+    return size <= QO_ATTRIBUTES_MAX;
 }

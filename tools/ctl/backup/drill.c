@@ -156,12 +156,11 @@ drill_ask_point(struct drill *drill, struct drill_point *point_out)
     bool is_known = check_response(drill, result);
     if (is_known) {
         json_t *digest = json_of_key(result, "digest");
-        bool has_digest = json_is_string(digest); /* The epoch was added together with it. */
-        point.epoch = has_digest ? (uint64_t)integer_of_key(result, "epoch") : drill->point.epoch;
+        point.epoch = (uint64_t)integer_of_key(result, "epoch");
         point.index = (uint64_t)integer_of_key(result, "index");
         point.seq = (uint64_t)integer_of_key(result, "seq");
         (void)snprintf(point.digest, sizeof point.digest, "%s",
-                       has_digest ? json_string_value(digest) : "");
+                       json_is_string(digest) ? json_string_value(digest) : "");
         json_decref(digest);
         *point_out = point;
     }
@@ -182,10 +181,8 @@ report_to_cluster(struct drill *drill)
                                      (clock_monotonic_us() - drill->point.monotonic_us) / 1000);
     }
     struct qo_result *result = send_request(drill, request);
-    if (qo_result_code(result) == QO_CODE_BAD_REQUEST) {
-        add_warning(drill, "the node runs an older release, so no metric or alert has this result");
-    } else if (has_passed && check_response(drill, result) &&
-               (uint64_t)integer_of_key(result, "epoch") != drill->point.epoch) {
+    if (has_passed && check_response(drill, result) &&
+        (uint64_t)integer_of_key(result, "epoch") != drill->point.epoch) {
         (void)drill_fail(drill, DRILL_BEHIND,
                          "the cluster was restored or recovered meanwhile; run the drill again");
     }
@@ -217,7 +214,6 @@ restore_point(struct drill *drill)
 {
     char node[SERIES_PATH_MAX], until[32], why[ARCHIVE_WHY_MAX];
     bool is_partial = drill->until < drill->point.index;
-    const char *digest = is_partial ? "" : drill->point.digest;
     const char *const words[] = {"quorderd",
                                  "restore",
                                  "--from",
@@ -230,8 +226,8 @@ restore_point(struct drill *drill)
                                  "--id=1",
                                  "--member=1=127.0.0.1:1",
                                  "--skip-report",
-                                 digest[0] != '\0' ? "--digest" : NULL,
-                                 digest,
+                                 is_partial ? NULL : "--digest",
+                                 drill->point.digest,
                                  NULL};
     drill_scratch_path(&drill->scratch, NODE, node);
     drill_scratch_remove(&drill->scratch, NODE);
@@ -248,9 +244,6 @@ restore_point(struct drill *drill)
             drill,
             "the backup has all events, but no log, so recent audit records, tokens and other "
             "changes may be missing. The restored state was not compared with the cluster's");
-    } else if (status == 0 && digest[0] == '\0') {
-        add_warning(drill, "the leader runs an older release without digests, so the restored "
-                           "state was not compared with the cluster's");
     }
     return status == 0 ||
            drill_fail_program(drill, DRILL_RESTORE, status, "cannot restore the backup", why);

@@ -43,7 +43,7 @@ enum drill_cause { DRILL_PASSED, DRILL_CAUSES(DRILL_CAUSE_ENUMERATOR) };
 
 struct drill_point {
     uint64_t epoch, index, seq;
-    char digest[2 * sizeof(struct digest) + 1]; /* In hex; "" from a release before 0.3.0. */
+    char digest[2 * sizeof(struct digest) + 1]; /* In hex. */
     int64_t wall_us, monotonic_us;              /* This host's clocks before the request. */
 };
 

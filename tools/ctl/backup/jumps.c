@@ -33,7 +33,6 @@ jumps_watch(void)
     }
 }
 
-/* The report is a separate request, so that a node before 0.9.0 rejects nothing else. */
 void
 jumps_report(struct jumps *jumps, struct ctl *ctl)
 {
@@ -47,8 +46,7 @@ jumps_report(struct jumps *jumps, struct ctl *ctl)
     request->node = ctl->node;
     (void)qo_request_set_boolean(request, "clock_jumped", true);
     struct qo_result *result = qo_call(ctl->client, request);
-    if (qo_result_outcome(result) == QO_OUTCOME_OK ||
-        qo_result_code(result) == QO_CODE_BAD_REQUEST) {
+    if (qo_result_outcome(result) == QO_OUTCOME_OK) {
         jumps->reported = count;
     }
     qo_result_free(result);

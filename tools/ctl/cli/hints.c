@@ -168,8 +168,8 @@ explain_value(const struct ctl *ctl, const struct machine *machine, uint16_t att
         text_format(out, "`%s` %s", name_string, why);
         return;
     }
-    if (json_object_size(counts) > QO_NAMES_MAX) {
-        return; /* The node's message has the limit of its level. */
+    if (json_object_size(counts) > QO_COUNTS_MAX) {
+        return; /* The node's message has the limit. */
     }
     text_format(out, "`%s` must be ", name_string);
     if (!is_wrong_type) {

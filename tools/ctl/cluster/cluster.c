@@ -164,12 +164,8 @@ print_summary(const struct status *status)
     json_set(
         summary, "memory",
         format_size(json_integer_at(store, "memtables") + json_integer_at(store, "block_cache")));
-    json_t *free_bytes = json_object_get(store, "disk_free"); /* Not sent by older nodes. */
-    json_set(summary, "free",
-             free_bytes != NULL ? format_size(json_integer_value(free_bytes)) : json_null());
-    json_set(summary, "reserve",
-             free_bytes != NULL ? format_size(json_integer_at(store, "disk_reserve"))
-                                : json_null());
+    json_set(summary, "free", format_size(json_integer_at(store, "disk_free")));
+    json_set(summary, "reserve", format_size(json_integer_at(store, "disk_reserve")));
     table_object(stdout, summary, columns, sizeof columns / sizeof columns[0]);
     json_decref(summary);
 }

@@ -289,12 +289,8 @@ copy_settings(const struct ctl *ctl, const json_t *stored, int64_t shards,
     if (json_integer_at(stored, "max_leases") != shards) {
         (void)qo_request_set_integer(request, "max_leases", json_integer_at(stored, "max_leases"));
     }
-    bool is_level_5 = json_object_get(stored, "workers") == NULL; /* It keeps no secret version. */
     if ((ctl->given & OWN(KEY_NEW_SECRET)) != 0) {
         set_next_secret(stored, request);
-    } else if (is_level_5) {
-        (void)qo_request_set_integer(request, "secret_version",
-                                     json_integer_at(stored, "secret_version"));
     }
 }
 

@@ -123,13 +123,6 @@ survey_free(struct survey *survey)
 }
 
 static bool
-knows_pending(const struct survey *survey)
-{
-    return has_succeeded(survey->kept) &&
-           json_object_get(survey->backlog.consumer, "pending_seq") != NULL;
-}
-
-static bool
 skips_pending(const struct survey *survey)
 {
     return survey->pending != 0 && survey->pending < survey->start;
@@ -137,13 +130,12 @@ skips_pending(const struct survey *survey)
 
 /* -- Both commands --------------------------------------------------------------------------- */
 
-/* Reports whether a word is --since or --from-seq, which may be abbreviated. */
+/* Reports whether a word is --since or --from-seq. */
 static bool
 is_position_option(const char *word)
 {
-    size_t size = strcspn(word, "=");
-    return size > 2 &&
-           (strncmp(word, "--since", size) == 0 || strncmp(word, "--from-seq", size) == 0);
+    struct bytes name = bytes_make(word, strcspn(word, "="));
+    return bytes_equal(name, bytes_text("--since")) || bytes_equal(name, bytes_text("--from-seq"));
 }
 
 /* Prints the user's command line as a replay from `seq`, so that it reaches the same cluster. */
@@ -239,12 +231,6 @@ check_replay(struct ctl *ctl, const struct survey *survey)
     if (status != EXIT_OK) {
         return status;
     }
-    if (!knows_pending(survey)) {
-        fprintf(stderr, "quorderctl: the node does not report the first unprocessed event, so "
-                        "nothing was changed. Upgrade all nodes, or use `consumer reset` when "
-                        "`consumer status` shows no lag and no failed events.\n");
-        return EXIT_ERROR;
-    }
     if (survey->start > survey->next) {
         fprintf(stderr,
                 "quorderctl: the feed ends at seq %" PRIu64 ", so a replay from seq %" PRIu64
@@ -321,7 +307,7 @@ report_reset(const struct ctl *ctl, const struct survey *survey)
         previous_print_unknown("consumer", ctl->arguments[0], survey_last_result(survey));
     } else if (skips_pending(survey)) {
         report_skipped(ctl, survey);
-    } else if (knows_pending(survey)) {
+    } else if (has_succeeded(survey->kept)) {
         print_requeued_failures(survey);
     } else if (!backlog_is_empty(&survey->backlog)) {
         fprintf(stderr,
@@ -335,7 +321,7 @@ report_reset(const struct ctl *ctl, const struct survey *survey)
             "Warning: the feed ends at seq %" PRIu64 ". Until it reaches seq %" PRIu64
             ", the consumer skips all new events, and shows a lag of 0.\n",
             survey->next - 1, ctl->from_seq);
-    if (knows_pending(survey) && !skips_pending(survey)) {
+    if (has_succeeded(survey->kept) && !skips_pending(survey)) {
         fprintf(stderr, "To deliver them after all, run:\n");
         print_replay_command(ctl, survey->next);
     }

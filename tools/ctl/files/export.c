@@ -19,7 +19,6 @@
 #include "cli/failures.h"
 #include "cli/output.h"
 #include "commands.h"
-#include "common/level.h"
 #include "ctl.h"
 #include "machines/cache.h"
 #include "orders/filters.h"
@@ -155,8 +154,7 @@ omit_personal(struct export *export, const struct qo_order *order, json_t *attri
     int32_t state = machine != NULL ? machine_state_find(machine, bytes_text(order->state)) : -1;
     struct plan_step step;
     if (json_object_size(attributes) < count && state >= 0 &&
-        !plan_place(machine, LEVEL_NEWEST, (uint16_t)state, attributes, &step,
-                    export->unimportable_why)) {
+        !plan_place(machine, (uint16_t)state, attributes, &step, export->unimportable_why)) {
         export->unimportable++;
     }
 }

@@ -38,8 +38,20 @@ forecast_limit_log(void)
     }
 }
 
+/* A node that is still replaying an old log can report a level below the floor. */
+static uint32_t
+read_cluster_level(struct ctl *ctl)
+{
+    struct qo_result *status = ctl_look_up(ctl, &(struct qo_request){.method = QO_METHOD_STATUS});
+    int64_t level = status != NULL ? integer_of_key(status, "level") : LEVEL_NEWEST;
+    qo_result_free(status);
+    return level < LEVEL_FLOOR    ? LEVEL_FLOOR
+           : level > LEVEL_NEWEST ? LEVEL_NEWEST
+                                  : (uint32_t)level;
+}
+
 struct forecast *
-forecast_open(struct ctl *ctl, int64_t level)
+forecast_open(struct ctl *ctl)
 {
     struct forecast *forecast = mem_zalloc(sizeof *forecast);
     struct qo_request request = {.method = QO_METHOD_HELLO};
@@ -51,7 +63,7 @@ forecast_open(struct ctl *ctl, int64_t level)
             qo_result_value(hello, "may", &rights) && rights.type != QO_TYPE_NIL;
     }
     qo_result_free(hello);
-    forecast->decoder.level = level < LEVEL_NEWEST ? (uint32_t)level : LEVEL_NEWEST;
+    forecast->decoder.level = read_cluster_level(ctl);
     mirror_open(&forecast->mirror, ctl, forecast->decoder.level);
     return forecast;
 }

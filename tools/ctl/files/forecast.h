@@ -26,8 +26,8 @@ struct forecast;
  * before the client's thread starts. */
 void forecast_limit_log(void);
 
-/* `level` is the feature level of the cluster. The client must be open. */
-struct forecast *forecast_open(struct ctl *ctl, int64_t level);
+/* The client must be open. */
+struct forecast *forecast_open(struct ctl *ctl);
 void forecast_close(struct forecast *forecast); /* NULL is allowed. */
 
 /* Copies all data that a list of writes needs from the cluster in advance, with few round trips.

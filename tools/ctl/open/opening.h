@@ -35,7 +35,7 @@ struct opening {
     bool reapplies;         /* False if the run is only for --recreated or --start-consumers. */
     size_t live_again; /* Erased orders whose erasure waits for their end, without --except live. */
     size_t unapplied;  /* With --start-consumers: erased orders that exist, and have no erasure. */
-    json_int_t level, voters, members;
+    json_int_t voters, members;
     json_int_t epoch;  /* Only with --reverted: the cluster's epoch. */
     json_t *steps;     /* Objects with `text`, `method` and `params`. */
     json_t *obstacles; /* Sentences that prevent the opening. */

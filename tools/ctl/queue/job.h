@@ -31,7 +31,7 @@ struct job {
     struct qo_attributes *attributes;
 };
 
-/* Returns the `attempt` of a taken order, or 1 if the cluster is below level 10. */
+/* Returns the `attempt` of a taken order, or 1 if the node has omitted it. */
 uint32_t job_attempt(const struct qo_order *order);
 
 /* Starts the program of --exec. The program's *result* is the last JSON object in its output

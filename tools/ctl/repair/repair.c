@@ -189,8 +189,7 @@ prepare_repair(struct repair *run)
         run->status = EXIT_USAGE;
     }
     if (run->status == EXIT_OK && ctl->dry_run && run->mode == &repair_removed) {
-        (void)catalog_has_level(&run->catalog, 1);
-        run->forecast = forecast_open(ctl, run->catalog.level);
+        run->forecast = forecast_open(ctl);
     }
 }
 

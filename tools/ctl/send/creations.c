@@ -301,7 +301,7 @@ fill_creations(struct creations *batch, struct row *first)
                 "%.*s is not the initial state; use `order import` for orders in other states",
                 BYTES_FORMAT(machine_state_name(rows->machine, (uint16_t)row->state)));
         } else if (is_pending(one) && record_convert_money(&one->record, NULL)) {
-            (void)record_check_sizes(&one->record, batch->sending->level);
+            (void)record_check_sizes(&one->record);
         }
     }
 }

@@ -29,7 +29,6 @@ struct sending {
     uint64_t moved, unchanged;
     uint64_t outdated, outdated_line; /* Rows skipped as outdated, and the first one. */
     uint64_t early;                   /* Moved rows with `is_early`. */
-    int64_t level;                    /* The cluster's feature level. */
     uint64_t assumed;                 /* Moved rows that needed --assume-new. */
     int64_t clock_offset_us;          /* The cluster's time minus that of this host. */
 };

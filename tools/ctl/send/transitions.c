@@ -127,7 +127,7 @@ plan_transition(struct sending *sending, struct transition *one, json_t *order)
     one->adds_immutable =
         stored_remove_immutable(&sending->versions, sending->ctl->events[0], record, order,
                                 use->status == ID_USED ? &use->sent : NULL);
-    if (!record_check_sizes(record, sending->level)) {
+    if (!record_check_sizes(record)) {
         return;
     }
     bool is_expiring = use->at_us <= sending_expired_us(sending) + EXPIRY_MARGIN_US;

@@ -1,5 +1,5 @@
 /*
- * preflight: checks the options of `order undo`, the cluster's level and the principal.
+ * preflight: checks the options of `order undo`, and the principal.
  *
  * Thread: main.
  */

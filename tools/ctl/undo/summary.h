@@ -13,7 +13,7 @@
 
 struct undo_summary {
     struct bulk_skips skips;
-    uint64_t undone, already_undone, without_actor, guessed;
+    uint64_t undone, already_undone, without_actor;
     json_t *reasons;                 /* {code: steps} */
     json_t *restored, *ended, *left; /* {machine: {state: orders}} */
     json_t *refired;                 /* {machine: {event: timeouts}} */

@@ -16,7 +16,6 @@ struct catalog {
     struct registry *registry;
     uint32_t stored;           /* The definitions from this number on come from files. */
     struct qo_result *failure; /* The request on which catalog_open() has failed, or NULL. */
-    int64_t level;             /* The cluster's, or 0 until it is needed. */
 };
 
 /* Fetches all versions of the machine `only`, or of all machines if it is NULL. Returns false if
@@ -34,15 +33,11 @@ bool catalog_add(struct catalog *catalog, const struct machine *machine, struct 
 const struct machine *catalog_latest(const struct catalog *catalog, struct bytes name);
 const struct machine *catalog_latest_stored(const struct catalog *catalog, struct bytes name);
 
-/* Like catalog_open() for all machines, but prints a failure, and requires a cluster that can
- * migrate. Returns the exit status. */
-int catalog_open_to_migrate(struct catalog *catalog, struct ctl *ctl);
+/* Like catalog_open() for all machines, but prints a failure. Returns the exit status. */
+int catalog_open_all(struct catalog *catalog, struct ctl *ctl);
 
 /* Limits a request for order.list to the live states of `newest` and all earlier versions, if a
  * filter has room for them. `newest` may be NULL. */
 void catalog_select_live_states(struct qo_request *list, const struct machine *newest);
-
-/* Reports whether the cluster has at least this level. If that is unknown, returns false. */
-bool catalog_has_level(struct catalog *catalog, int64_t level);
 
 #endif

@@ -29,7 +29,7 @@ fetch_consumers(struct upload *upload)
         (void)json_array_extend(upload->consumers, page);
         json_decref(page);
         more = code == QO_CODE_OK && pages_continue(request, result);
-        if (code != QO_CODE_OK && code != QO_CODE_UNKNOWN_METHOD) {
+        if (code != QO_CODE_OK) {
             json_add(upload->unchecked, json_sprintf("the consumers (%s)", qo_code_name(code)));
         }
         qo_result_free(result);

@@ -20,7 +20,6 @@ announce_actor(const char *problem, char actor[QO_ACTOR_MAX + 1])
     }
 }
 
-/* Older nodes reject the request, and their status then has no reason. */
 static void
 discard_result(struct qo_result *result, void *context)
 {

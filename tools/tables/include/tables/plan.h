@@ -57,13 +57,12 @@ struct plan {
  * to values, which have the types that the machine declares. If there is no plan, returns false
  * with the reason in `why`, a phrase without a full stop.
  *
- * Before the first call, all members of `plans` except `machine` and `level` are zero. `plans`
+ * Before the first call, all members of `plans` except `machine` are zero. `plans`
  * keeps each plan for later orders with the same state and the same set of attributes. `*plan_out`
  * is valid until plans_free().
  */
 struct plans {
     const struct machine *machine;
-    int64_t level; /* The cluster's level, which limits the size of an order. */
     struct kept_plan *kept;
     uint32_t count, capacity;
     bool has_warned[QO_EVENTS_MAX]; /* The choice of this event was reported. */
@@ -77,7 +76,7 @@ void plan_warn_of_choices(struct plans *plans, const struct plan *plan, uint16_t
 /* Checks that an order with these attributes can be placed directly in `state`. `*step_out` is then
  * a creation that brings all these attributes. If the check fails, returns false with the reason in
  * `why`. */
-bool plan_place(const struct machine *machine, int64_t level, uint16_t state, json_t *attributes,
+bool plan_place(const struct machine *machine, uint16_t state, json_t *attributes,
                 struct plan_step *step_out, char why[PLAN_WHY_SIZE]);
 /* Like machine_timeout_due(), for attributes that plan_place() has accepted. */
 int64_t plan_timeout_due(const struct machine *machine, uint16_t state, uint32_t timeout,

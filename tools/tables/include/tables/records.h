@@ -100,9 +100,8 @@ bool record_reject(struct record *record, const char *format, ...)
  * Returns false if the record has a problem. records_next() does this, except with
  * `rows_are_steps`: the currency may then be in `stored`, the attributes of the existing order. */
 bool record_convert_money(struct record *record, json_t *stored);
-/* Rejects a record that is too large for a cluster of this level (tables/sizes.h). Returns false if
- * the record has a problem. */
-bool record_check_sizes(struct record *record, int64_t level);
+/* Rejects a record that is too large (tables/sizes.h). Returns false if it has a problem. */
+bool record_check_sizes(struct record *record);
 
 struct records;
 

@@ -1,6 +1,5 @@
 /*
- * sizes: checks attributes from a file against the limits of an order, which depend on the
- * cluster's level.
+ * sizes: checks attributes from a file against the limits of an order.
  *
  * Thread: any.
  */
@@ -15,9 +14,7 @@
 enum { SIZES_WHY_SIZE = 256 };
 
 /* Checks the encoded size of `attributes`, and the number of names in its counts and amounts. If
- * they exceed a limit of `level`, returns false and writes a phrase without a full stop to `why`.
- */
-bool sizes_check(const struct machine *machine, json_t *attributes, int64_t level,
-                 char why[SIZES_WHY_SIZE]);
+ * they exceed a limit, returns false and writes a phrase without a full stop to `why`. */
+bool sizes_check(const struct machine *machine, json_t *attributes, char why[SIZES_WHY_SIZE]);
 
 #endif

@@ -382,7 +382,7 @@ columns_make(struct columns *columns, const struct machine *machine,
     for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
         add_attribute_column(columns, i);
     }
-    if (options->rows_are_transitions) {
+    if (options->request_id_column != NULL) {
         add_known_name(columns, bytes_text(options->request_id_column));
     }
     for (uint32_t i = 0; i < options->wheres_count; i++) {

@@ -576,7 +576,7 @@ records_next(struct records *records, struct record *record_out)
     if (record_out->state < 0 && state != NULL) {
         set_state(records, record_out, bytes_text(state));
     }
-    bool needs_state = record_out->state < 0 && !records->options->rows_are_transitions &&
+    bool needs_state = record_out->state < 0 && records->options->request_id_column == NULL &&
                        !records->options->rows_are_creations;
     if (needs_state) {
         (void)record_reject(record_out, records->options->columns_are_fixed

@@ -97,8 +97,8 @@ bool records_merge(const struct records *records, struct record *record, uint16_
                    json_t *value);
 /* Sets the record's `refused_id` from its source. */
 void records_read_refused_id(const struct records *records, struct record *record);
-/* These two functions set the record's `request_id`. With `rows_are_transitions`, they reject a
- * record without a valid one. */
+/* These two functions set the record's `request_id`. With `request_id_column`, they reject a record
+ * without a valid one. */
 void records_read_request_id_cell(const struct records *records, struct record *record,
                                   const struct csv_row *row);
 void records_read_request_id_member(const struct records *records, struct record *record);

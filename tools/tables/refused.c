@@ -97,8 +97,7 @@ is_fragile_id(const struct records *records, uint32_t column, const char *cell)
     size_t size = strlen(cell);
     bool is_id = records->options->rows_are_creations
                      ? records->layout.fields[column].content == COLUMN_ID
-                     : records->options->rows_are_transitions &&
-                           (int32_t)column == records->request_id_column;
+                     : (int32_t)column == records->request_id_column;
     return is_id && !records->layout.is_exact && size > (cell[0] == '0' ? 2 : EXACT_DIGITS_MAX) &&
            strspn(cell, "0123456789") == size;
 }

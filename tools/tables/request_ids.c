@@ -15,9 +15,6 @@ set_request_id(const struct records *records, struct record *record, struct byte
     if (is_text && id.size <= QO_REQUEST_ID_MAX) {
         (void)snprintf(record->request_id, sizeof record->request_id, "%.*s", BYTES_FORMAT(id));
     }
-    if (!records->options->rows_are_transitions) {
-        return;
-    }
     if (id.size > QO_REQUEST_ID_MAX) {
         (void)record_reject(record, "the request id is longer than %u bytes", QO_REQUEST_ID_MAX);
     } else if (!is_text) {
@@ -57,8 +54,7 @@ records_read_request_id_member(const struct records *records, struct record *rec
     json_t *value = members_find(record->source, name);
     if (json_is_integer(value)) {
         (void)snprintf(digits, sizeof digits, "%lld", (long long)json_integer_value(value));
-    } else if (value != NULL && !json_is_null(value) && !json_is_string(value) &&
-               records->options->rows_are_transitions) {
+    } else if (value != NULL && !json_is_null(value) && !json_is_string(value)) {
         (void)record_reject(record, "the request id in '%s' must be a string", name);
     }
     struct bytes id = json_is_string(value)

@@ -30,7 +30,7 @@ records_report_ignored(const struct records *records, const char *word, struct b
     } else if (names.size > 0) {
         /* Without request ids, `order send` identifies a row by its time and values. */
         bool may_repeat =
-            records->options->rows_are_steps && !records->options->rows_are_transitions;
+            records->options->rows_are_steps && records->options->request_id_column == NULL;
         fprintf(stderr,
                 "Ignoring %s for which '%s' has no attribute: %.*s. To import one, add --map "
                 "COLUMN=ATTRIBUTE; for the times of the orders, --map COLUMN=created_at and --map "
@@ -145,8 +145,7 @@ open_csv(struct records *records)
     const char *ids_name = records->options->request_id_column;
     int32_t ids = records->request_id_column =
         ids_name != NULL ? csv_find_column(records->csv, ids_name) : -1;
-    if (records->options->rows_are_transitions && ids >= 0 &&
-        records->layout.fields[ids].content == COLUMN_IGNORED) {
+    if (ids >= 0 && records->layout.fields[ids].content == COLUMN_IGNORED) {
         /* A payment without an order must not be mistaken for a row of totals. */
         records->layout.fields[ids].content = COLUMN_REQUEST_ID;
     }
@@ -201,13 +200,14 @@ static bool
 has_required_columns(const struct records *records)
 {
     const struct record_options *options = records->options;
+    bool needs_ids = options->request_id_column != NULL;
     bool has_id = find_column(records, COLUMN_ID) >= 0;
     bool has_state = options->rows_are_creations || find_column(records, COLUMN_STATE) >= 0 ||
                      records_default_state(options) != NULL;
-    if (has_id && (options->rows_are_transitions ? records->request_id_column >= 0 : has_state)) {
+    if (has_id && (needs_ids ? records->request_id_column >= 0 : has_state)) {
         return true;
     }
-    const char *second = options->rows_are_transitions ? options->request_id_column : "state";
+    const char *second = needs_ids ? options->request_id_column : "state";
     struct buf text = {0};
     text_format(&text, "%s: '%s' has no column '%s', only ", options->program, options->path,
                 has_id ? second : records->columns.id_name);
@@ -217,12 +217,12 @@ has_required_columns(const struct records *records)
         text_show(&text,
                   bytes_make(title.data, title.size < TITLE_SHOWN ? title.size : TITLE_SHOWN));
     }
-    if (has_id && options->rows_are_transitions) {
+    if (has_id && needs_ids) {
         text_format(&text, ". Correct --request-id-column");
     } else if (has_id) {
         text_format(&text, ". Name the column of the state with --map COLUMN=state, or give all "
                            "orders one state with --state STATE");
-        if (options->request_id_column != NULL) {
+        if (options->rows_are_steps) {
             text_format(&text, ". For payments, use --event and --request-id-column instead");
         }
     } else {

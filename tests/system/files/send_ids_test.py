@@ -93,7 +93,7 @@ class RequestIds(NewBills):
 
     def test_usage(self) -> None:
         for words, cause in (("--request-id-column Tx", "exactly one --event"), ("--assume-new", "needs --"),
-                             (IDS + " --run 1", "replaces --run"), (IDS + "n", "no column 'Txn'"),
+                             (IDS + " --run 1", "unknown option"), (IDS + "n", "no column 'Txn'"),
                              (IDS.replace("pay", "pai"), "no event `pai`"), ("--event pay", "For payments")):
             done = self.ctl("order", "send", "-", *words.split(), input=self.table(ROWS + "@a,5,t"), status=2)
             self.assertIn(cause, done.stderr)
@@ -140,15 +140,6 @@ class RequestIds(NewBills):
         rows = ROWS + " ".join(f"@a,1,t-{n}" for n in range(1100))
         self.send(rows, IDS, moved=1100)
         self.send(rows + " @a,1,last", IDS, moved=1)
-
-    def test_run_refuses_used_ids(self) -> None:
-        self.pay("t-1", cents=5)
-        for rows, moved in ("@a,5,t-1 @a,5,t-2", 1), ("@a,5,t-2 @a,5,t-1", 0):
-            messages = self.send("id,cents,request_id " + rows, PAY, moved, refused=1)
-            self.assertRegex(messages, "(?s)--run is deprecated.*has the request id 't-1'")
-        self.send(self.file.read_text(), "--state PART --event pay", refused=1)
-        self.send(self.file.read_text(), IDS.replace("Tx", "request_id"))
-        self.assertEqual(self.paid(), 10)
 
 
 class HiddenIds(NewBills):

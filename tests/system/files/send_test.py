@@ -36,7 +36,6 @@ events:
 """
 DATED = "id,state,cents,entered_at "
 CYCLE = DATED + "@a,LATE,,2025-02-01 @a,PART,500,2025-02-09 "
-PAY = "--state PART --event pay --run march"
 
 
 class Bills(harness.Test):
@@ -55,8 +54,12 @@ class Bills(harness.Test):
             {"op": "create", "id": self.name + order, "machine": self.name, "since": 10**15}
             for order in orders])
 
-    def event(self, event: str, **params: Any) -> None:
-        self.client.call("order.transition", id=self.name + "a", event=event, **params)
+    def event(self, event: str, order: str = "a", **params: Any) -> None:
+        self.client.call("order.transition", id=self.name + order, event=event, **params)
+
+    def undo(self, *words: str) -> None:
+        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r",
+                 *words)
 
     def paid(self, order: str = "a") -> int:
         return int(self.client.call("order.get", id=self.name + order)["attributes"].get("paid", 0))
@@ -77,7 +80,7 @@ class Bills(harness.Test):
             results.append((sums["events"], self.file.read_text()))
             messages += err
         self.assertEqual(results[0], results[1])
-        self.assertNotRegex(messages, "new --run|--run NAME|order transition")
+        self.assertNotRegex(messages, "(new|omit) --run|order transition")
         return messages
 
 
@@ -93,8 +96,8 @@ class Send(Bills):
         self.assertEqual(self.paid(), 1000)
 
     def test_time_that_has_lost_its_seconds(self) -> None:
-        self.send(DATED + "@a,PART,5,2025-02-09T10:20:30Z", PAY, moved=1)
-        self.send(DATED + "@a,PART,5,2025-02-09T10:20:00Z", PAY, refused=1)
+        self.send(DATED + "@a,PART,5,2025-02-09T10:20:30Z", moved=1)
+        self.send(DATED + "@a,PART,5,2025-02-09T10:20:00Z", refused=1)
 
     def test_ignored_column_is_no_reason_to_resend(self) -> None:
         rows = CYCLE.replace("entered_at", "Date")
@@ -108,13 +111,12 @@ class Send(Bills):
                  input=self.table(rows))
         self.assertEqual(self.paid("b"), 7)
 
-    def test_skipped_row_stays_skipped_until_a_run_sends_it(self) -> None:
+    def test_skipped_row_stays_skipped(self) -> None:
         rows = CYCLE + "@a,PART,300,2025-02-10 @a,LATE,,2025-03-01"
         self.assertIn("needs both --event and --request-id-column",
                       self.send(rows, "--event pay --event remind", moved=3))
         self.send(rows)
-        self.send(rows, "--event pay --event remind --run all", moved=1)
-        self.assertEqual(self.paid(), 800)
+        self.assertEqual(self.paid(), 500)
 
     def test_undated_repeat_is_reported_with_the_rows_after_it(self) -> None:
         rows = "id,state,cents @a,LATE, @a,PART,500"
@@ -122,118 +124,81 @@ class Send(Bills):
         self.assertIn("--request-id-column", self.send(rows, refused=2))
         refused = self.file.read_text()
         self.send(refused, refused=2)
-        self.send(refused, "--run april", moved=2)
-        self.send(rows, "--run april")
         self.event("remind")
         self.send("id,state,cents @a,PART,300", moved=1)
         self.send("id,state,cents @a,PART,300")
-        self.assertEqual(self.paid(), 1300)
-
-    def test_equal_instalments_in_any_sequence(self) -> None:
-        self.send("id,cents @a,500 @a,500 @a,30", PAY, moved=3)
-        self.send("id,cents @a,7 @a,30 @a,500 @a,500 @a,500", PAY, moved=2)
-        self.send("id,cents @a,500", PAY.replace("march", "april"), moved=1)
-        self.assertEqual(self.paid(), 2037)
-        self.ctl("order", "send", "-", "--run", "", input="", status=2)
-
-    def test_dated_files_overlap_under_different_names(self) -> None:
-        row = "@a,PART,5,2025-02-01T10:20:30Z "
-        self.send(DATED + row, PAY, moved=1)
-        for moved in 1, 0:
-            self.assertIn("identical event", self.send(DATED + 2 * row, PAY + "-2", moved, refused=1))
-        self.send(self.file.read_text(), PAY + "-2", refused=1)
-        self.send(DATED + row.replace(":30", ":00"), PAY + "-3", refused=1)
-        self.assertEqual(self.paid(), 10)
+        self.assertEqual(self.paid(), 800)
 
     def test_event_that_can_only_stay(self) -> None:
         self.event("pay", attributes={"cents": 500})
         rows, words = "id,state,cents @a,PART,100", "--event refund"
         self.send(rows)
         self.assertIn("--request-id-column", self.send(rows, words, refused=1))
-        self.assertIn("no event `refnud`", self.send(rows, "--event refnud --run 1", refused=1))
-        self.send(rows, words + " --run 1", moved=1)
-        self.send(rows, "--event pay --run 1", refused=1)
-        self.event("close")
-        self.send(rows, words + " --run 1")
-        self.send(rows, words + " --run 2", refused=1)
-        self.assertEqual(self.paid(), 400)
-
-    def test_run_refuses_payments_that_it_cannot_send(self) -> None:
-        self.define(BILL.replace("LATE, PART, WARNED", "LATE, WARNED"), 8)
-        self.create("b")
-        self.assertIn("is already in PART", self.send("id,cents @b,5 @b,5", PAY, moved=1, refused=1))
-        second = self.file.read_text()
-        self.send("id,state,cents @b,PART,9", "--run april", refused=1)
-        self.send("id,state,cents @b,LATE, @b,LATE, @b,PART,7000", "--run may", moved=1, refused=1)
-        self.assertIn("are not stored", self.send("id,state,cents @b,PART,7000"))
-        self.send(second, PAY, moved=1)
-        self.assertEqual(self.paid("b"), 10)
+        self.assertIn("no event `remnid`", self.send("id,state @a,LATE", "--event remnid", refused=1))
+        self.assertEqual(self.paid(), 500)
 
     def test_late_payment_in_the_middle_of_a_cumulative_file(self) -> None:
-        self.create("b")
-        for order, words in ("a", ""), ("b", "--run all"):
-            first, last = f"{DATED} @{order},PART,500,2025-02-01 ", f"@{order},LATE,,2025-03-01 "
-            late = f"@{order},LATE,,2025-02-05 @{order},PART,30,2025-02-09 "
-            self.send(first + last, words, moved=2)
-            self.assertIn("a later one was", self.send(first + late + last, words, refused=1))
-            self.send(first + last + late, words, moved=1)
-            self.assertEqual(self.paid(order), 530)
+        first, last = DATED + "@a,PART,500,2025-02-01 ", "@a,LATE,,2025-03-01 "
+        late = "@a,LATE,,2025-02-05 @a,PART,30,2025-02-09 "
+        self.send(first + last, moved=2)
+        self.assertIn("a later one was", self.send(first + late + last, refused=1))
+        self.send(first + last + late, moved=1)
+        self.assertEqual(self.paid(), 530)
 
-    def test_refused_row_stays_in_its_run(self) -> None:
-        self.send("id,cents @b,5", PAY, refused=1)
-        self.create("b")
-        self.assertIn("in another run", self.send(self.file.read_text(), PAY + "-fixed", refused=1))
-        self.send(self.file.read_text(), PAY, moved=1)
-        self.send("id,cents @b,5", PAY)
-        self.assertEqual(self.paid("b"), 5)
-
-    def test_changed_amount_is_refused_after_a_run_is_added(self) -> None:
+    def test_changed_amount_stays_refused(self) -> None:
         self.send(DATED + "@a,PART,5,2025-01-01", moved=1)
-        self.assertIn("with other values", self.send(DATED + "@a,PART,6,2025-01-01", PAY, refused=1))
-        self.send(self.file.read_text(), PAY, refused=1)
+        self.assertIn("with other values", self.send(DATED + "@a,PART,6,2025-01-01", refused=1))
+        self.send(self.file.read_text(), refused=1)
         self.assertEqual(self.paid(), 5)
 
     def test_corrected_rows_keep_their_ids(self) -> None:
         self.create("b")
-        objects = "".join(json.dumps({"id": "@b", "cents": cents}) + "\n" for cents in (500, 7000, "x"))
-        for order, rows in ("a", "id,cents @a,500 @a,7000 @a,x"), ("b", objects):
-            self.send(rows, PAY, moved=1, refused=2)
+        objects = "".join(json.dumps({"id": "@b", "state": "PART", "cents": cents, "entered_at": day}) + "\n"
+                          for cents, day in ((7000, "2025-02-01"), ("x", "2025-02-02")))
+        for order, rows in ("a", DATED + "@a,PART,7000,2025-02-01 @a,PART,x,2025-02-02"), ("b", objects):
+            self.send(rows, refused=2)
             corrected = re.sub(r'\b7000\b|"x"|\bx\b', "500", self.file.read_text())
-            self.send(corrected.replace("send-", "sent-"), PAY, refused=2)
-            self.send(corrected + corrected.splitlines(keepends=True)[-1], "--state PART --event pay", 2, 1)
-            self.send(corrected, PAY)
-            self.send(re.sub(r"\b500\b", "400", corrected), PAY, refused=2)
-            self.send(rows, PAY, refused=2)
-            self.assertEqual(self.paid(order), 1500)
+            self.send(corrected.replace("send-", "sent-"), refused=2)
+            self.send(corrected + corrected.splitlines(keepends=True)[-1], moved=1, refused=1)
+            self.event("remind", order)
+            self.send(corrected, moved=1)
+            self.event("remind", order)
+            self.send(corrected)
+            self.send(re.sub(r"\b500\b", "400", corrected), refused=2)
+            self.send(rows, refused=2)
+            self.assertEqual(self.paid(order), 1000)
 
     def test_row_that_is_corrected_in_both_files(self) -> None:
-        self.send("id,cents @typo,500", PAY, refused=1)
+        self.send(DATED + "@typo,PART,500,2025-02-01", refused=1)
         corrected = self.file.read_text().replace("typo", "a")
-        self.send("id,cents @a,500", PAY, moved=1)
-        self.assertIn("identical event", self.send(corrected, PAY, refused=1))
+        self.send(DATED + "@a,PART,500,2025-02-01", moved=1)
+        self.event("remind")
+        self.assertIn("identical event", self.send(corrected, refused=1))
 
     def test_values_that_the_event_overwrites(self) -> None:
-        self.event("pay", attributes={"cents": 500})
-        words = "--state PART --event thank --run 1"
-        self.send("id,tip @a,20", words, moved=1)
-        self.send("id,tip @a,30", words, refused=1)
-        self.define(BILL.replace("tip:   {", "tip: {personal: true, "), 8)
-        self.send("id,tip @a,3 @a,20", words, moved=1)
-        self.assertEqual(self.paid(), 523)
+        bill = BILL.replace("thank:  {from: PART,", "thank:  {from: OPEN, to: PART,")
+        self.define(bill, 8)
+        self.create("b")
+        row = "id,state,tip,entered_at @b,PART,20,2025-02-01"
+        self.send(row, moved=1)
+        self.send(row.replace(",20,", ",30,"), refused=1)
+        self.define(bill.replace("tip:   {", "tip: {personal: true, "), 9)
+        self.send(row)
+        self.assertEqual(self.paid("b"), 20)
 
     def test_ids_reveal_no_values_and_survive_erasure(self) -> None:
-        rows = "id,cents,payer,bank @b,500,eva,AT1"
-        self.send("id,cents,payer,bank @b,7,bob,DE2", PAY, refused=1)
+        rows = "id,state,entered_at,cents,payer,bank @b,PART,2025-02-01,500,eva,AT1"
+        self.send(rows.replace("500,eva,AT1", "7,bob,DE2"), refused=1)
         other = self.file.read_text()
         self.create("b")
-        self.send(rows, PAY, moved=1)
+        self.send(rows, moved=1)
         self.assertIn(self.client.call("order.history", id=self.name + "b")["events"][1]["request_id"], other)
-        self.send(rows.replace("eva", "bob"), PAY, refused=1)
+        self.send(rows.replace("eva", "bob"), refused=1)
         self.define(BILL.replace("unique: true", "unique: true, personal: true"), 8)
         self.send("id,state @b,CLOSED", moved=1)
         self.assertEqual(self.client.call("order.forget", id=self.name + "b", reason="asked")["forgotten"], 1)
-        self.send(rows, PAY)
-        self.send(rows.replace("500", "5"), PAY, refused=1)
+        self.send(rows)
+        self.send(rows.replace("500", "5"), refused=1)
 
     def test_renames(self) -> None:
         def rename(text: str) -> str:
@@ -251,15 +216,16 @@ class Send(Bills):
         self.event("pay", attributes={"cents": 500}, since=1739059200 * 10**6)
         self.event("remind")
         self.assertIn("identical event", self.send(CYCLE, refused=1))
-        self.send(DATED + "@a,PART,500,2025-02-09 @a,PART,300,2025-02-09", PAY, moved=1, refused=1)
+        self.send(DATED + "@a,PART,500,2025-02-09 @a,PART,300,2025-02-09", moved=1, refused=1)
 
     def test_outdated_file_of_refused_rows(self) -> None:
-        self.send(DATED + "@b,PART,5,2025-02-01 " + 2 * "@b,PART,7,2025-02-01 ", PAY, refused=3)
+        self.send(DATED + "@b,PART,5,2025-02-01 @b,PART,7,2025-02-01", refused=2)
         outdated = self.file.read_text()
         self.create("b")
-        self.send(DATED + "@b,PART,7,2025-02-01", PAY + "-2", moved=1)
-        self.send(outdated, PAY, moved=2, refused=1)
-        self.assertEqual(self.paid("b"), 19)
+        self.send(DATED + "@b,PART,7,2025-02-01", moved=1)
+        self.event("remind", "b")
+        self.send(outdated, refused=2)
+        self.assertEqual(self.paid("b"), 7)
 
     def test_retention(self) -> None:
         self.send(CYCLE, moved=2)
@@ -267,7 +233,8 @@ class Send(Bills):
         harness.eventually(lambda: not self.client.call("order.history", id=self.name + "a")["events"],
                            what="the removal")
         self.assertIn("retention has removed", self.send(CYCLE, refused=1))
-        self.assertIn("is not detected", self.send("id,cents @a,1", PAY, moved=1))
+        self.event("remind")
+        self.assertIn("is not detected", self.send("id,state,cents @a,PART,1", moved=1))
         self.assertEqual(self.paid(), 501)
 
     def test_distant_rows_do_not_race_against_timeouts(self) -> None:
@@ -290,8 +257,9 @@ class Send(Bills):
     def test_history_of_several_pages(self) -> None:
         self.client.call("order.batch", atomic=True, operations=1001 * [
             {"op": "transition", "id": self.name + "a", "event": "pay", "attributes": {"cents": 1}}])
-        self.send("id,cents @a,1", PAY, moved=1)
-        self.send("id,cents @a,1", PAY)
+        for moved in 1, 0:
+            self.event("remind")
+            self.send(DATED + "@a,PART,2,2025-02-01", moved=moved)
 
 
 class Undone(Bills):
@@ -303,116 +271,64 @@ class Undone(Bills):
         self.create("b")
         rows = DATED + "@a,PART,5,2025-02-01 @b,PART,7,2025-02-01"
         self.send(rows, moved=2)
-        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--id", self.name + "a", "--reason=r")
+        self.undo("--id", self.name + "a")
         self.assertIn("sent and then undone", self.send(rows, refused=1))
-        undone = self.file.read_text()
-        self.send(undone, "--run again", moved=1)
-        self.send(undone, "--run again")
-        self.assertEqual((self.paid("a"), self.paid("b")), (5, 7))
-
-    def test_resent_row_is_skipped_when_its_file_gets_a_run(self) -> None:
-        row = "@a,PART,5,2025-02-01 "
-        self.send(DATED + row, moved=1)
-        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r")
-        self.assertIn("sent and then undone", self.send(DATED + row, PAY, refused=1))
-        self.send(self.file.read_text(), "--run again", moved=1)
-        self.send(DATED + row, PAY)
-        self.send(DATED + 2 * row, PAY, moved=1)
-        self.send(DATED + 2 * row, PAY)
-        self.assertEqual(self.paid(), 10)
-
-    def test_new_row_of_the_same_day_does_not_hide_an_undo(self) -> None:
-        self.create("b", "c")
-        rows = DATED + "@a,PART,5,2025-02-01 @b,PART,5,2025-02-01 @c,PART,5,2025-02-01 "
-        self.send(rows, moved=3)
-        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r")
-        self.send(DATED + "@c,PART,7,2025-02-01", PAY, moved=1)
-        rows += "@a,PART,7,2025-02-01 @b,PART,5,2025-02-01 @c,PART,7,2025-02-01"
-        self.send(rows, PAY, moved=2, refused=3)
-        self.send(rows, PAY, refused=3)
-        # The 7 of c came alone, so it may have been a correction.
-        self.assertIn("may have replaced", self.send(self.file.read_text(), PAY + "-2", moved=2, refused=1))
-        self.send(rows, PAY, refused=1)
-        self.assertEqual([self.paid(order) for order in "abc"], [12, 10, 7])
-
-    def test_undone_instalment_is_sent_again_only_once(self) -> None:
-        self.create("b")
-        rows = "@a,PART,5,2025-02-01 @b,PART,5, "
-        self.send(DATED + rows, PAY, moved=2)
-        self.send(DATED + 2 * rows, PAY + " --actor second", moved=2)
-        self.ctl("order", "undo", "--since=1h ago", "--actor=second", "--machine", self.name, "--reason=r")
-        self.send(DATED + 2 * rows, PAY, refused=2)
-        self.send(self.file.read_text(), PAY, refused=2)
-        self.send(self.file.read_text(), PAY + "-2", moved=2)
-        self.assertIn("identical event", self.send(DATED + 2 * rows, PAY, refused=1))
-        self.send(self.file.read_text(), PAY + "-3", refused=1)
-        self.assertEqual((self.paid("a"), self.paid("b")), (10, 10))
-
-    def test_overlapping_file_repeats_no_undone_row(self) -> None:
-        rows = DATED + "@a,PART,5,2025-02-01 "
-        self.send(rows, PAY, moved=1)
-        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r")
-        self.send(rows + "@a,PART,7,2025-02-01", PAY + "-2", moved=1, refused=1)
-        for words in PAY + "-2", "", PAY + "-2":
-            self.assertIn("sent and then undone", self.send(self.file.read_text(), words, refused=1))
-        self.send(self.file.read_text(), PAY + "-3", moved=1)
-        self.assertEqual(self.paid(), 12)
-
-    def test_file_of_undated_undone_rows_counts_once(self) -> None:
-        self.send("id,cents @a,5", PAY + "-0", moved=1)
-        self.send("id,cents @a,5", PAY + " --actor wrong", moved=1)
-        self.ctl("order", "undo", "--since=1h ago", "--actor=wrong", "--machine", self.name, "--reason=r")
-        self.send("id,cents @a,5", PAY, refused=1)
-        undone = self.file.read_text()
-        self.send(undone, PAY + "-2", moved=1)
-        self.assertIn("identical event", self.send(undone, PAY + "-3", refused=1))
-        for run in "-3", "-4":
-            self.send(self.file.read_text(), PAY + run, refused=1)
-        self.assertEqual(self.paid(), 10)
-
-    def test_undone_rows_of_two_runs_stay_distinct(self) -> None:
-        files = []
-        for run in "-1", "-2":
-            self.send("id,cents @a,5", PAY + run, moved=1)
-            self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r")
-            self.send("id,cents @a,5", PAY + run, refused=1)
-            files.append(self.file.read_text())
-        self.send(files[0], PAY, moved=1)
-        self.send(files[1], PAY, refused=1)
-        self.send(files[1].replace(",5,", ",4,"), PAY + "-3", moved=1)
-        self.send(files[1], PAY + "-4", refused=1)
-        self.assertEqual(self.paid(), 9)
-
-    def test_a_correction_replaces_its_undone_row(self) -> None:
-        self.create("b")
-        rows = DATED + "@a,PART,500,2025-02-01 @b,PART,500,"
-        self.send(rows, PAY, moved=2)
-        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r")
-        self.send(rows, PAY, refused=2)
-        undone = self.file.read_text()
-        self.send(rows.replace("500", "50"), PAY + "-2", moved=2)
-        for run in "-2", "-3":
-            self.send(undone, PAY + run, refused=2)
+        for _ in range(2):
+            self.assertIn("sent and then undone", self.send(self.file.read_text(), refused=1))
+        self.assertEqual((self.paid("a"), self.paid("b")), (0, 7))
 
     def test_row_that_was_sent_without_an_id(self) -> None:
         self.event("pay", attributes={"cents": 500}, since=1739059200 * 10**6)
-        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r")
-        for words in "", PAY:
-            self.send(DATED + "@a,PART,500,2025-02-09", words, refused=1)
+        self.undo()
+        self.send(DATED + "@a,PART,500,2025-02-09", refused=1)
 
     def test_order_is_not_past_an_undone_state(self) -> None:
         self.event("remind")
         self.event("pay", attributes={"cents": 5})
         self.event("close")
-        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--event=close", "--id", self.name + "a",
-                 "--reason=r")
+        self.undo("--event=close")
         self.send("id,state,cents @a,OPEN, @a,PART,7000 @a,CLOSED,", refused=2)
+
+
+class OldRuns(Bills):
+    """The request ids are those that 0.9.0 has given these rows with `--run march` or `--run april`."""
+
+    nodes = 1
+
+    def book(self, cents: int, request_id: str) -> None:
+        self.event("pay", attributes={"cents": cents}, request_id=request_id)
+
+    def test_dated(self) -> None:
+        self.book(5, "ID1")
+        self.undo()
+        self.book(5, "ID2")
+        self.book(7, "ID3")
+        self.event("remind")
+        rows = DATED + "@a,PART,5,2025-02-01 @a,PART,7,2025-02-01 "
+        self.send(rows)
+        self.assertIn("with other values", self.send(rows.replace(",7,", ",8,"), refused=1))
+        self.send(rows + "@a,PART,7,2025-02-01", moved=1)
+        self.assertEqual(self.paid(), 19)
+
+    def test_undated(self) -> None:
+        self.book(5, "ID4")
+        self.send("id,state,cents @a,PART,5")
+        self.event("remind")
+        self.assertIn("seems to duplicate", self.send("id,state,cents @a,PART,5", refused=1))
+        self.assertEqual(self.paid(), 5)
+
+    def test_refused(self) -> None:
+        rows = "id,state,cents,refused_request_id @a,PART,5,ID5"
+        for _ in range(2):
+            self.assertIn("refused with --run", self.send(rows, refused=1))
+            rows = self.file.read_text()
+        self.assertEqual(self.paid(), 0)
 
 
 class Interrupted(Bills):
     def test_rerun_after_the_command_and_the_leader_are_killed(self) -> None:
-        self.file.write_text(self.table("id,cents" + " @a,1" * 200))
-        words = ["order", "send", self.file, *PAY.split()]
+        self.file.write_text(self.table(DATED + " @a,PART,1,2025-02-01 @a,LATE,,2025-02-01" * 200))
+        words = ["order", "send", self.file]
         first = harness.Process([harness.CTL, "-e", ",".join(self.cluster.addresses()), *words],
                                 stdout=subprocess.DEVNULL)
         try:

@@ -146,7 +146,7 @@ static void
 block_later_rows(const struct row *row)
 {
     for (struct row *later = row->next; later != NULL; later = later->next) {
-        if (later->match != MATCH_APPLIED || !row_is_distinct(later)) {
+        if (later->match != MATCH_APPLIED || !row_is_dated(later)) {
             later->match = MATCH_BLOCKED;
         }
     }
@@ -324,7 +324,7 @@ sending_run(struct sending *sending)
         }
         bulk_progress(&printed_us, "%zu %%: %zu of %zu rows", i * 100 / rows->count, i,
                       rows->count);
-        if (row->match == MATCH_APPLIED && row_is_distinct(row)) {
+        if (row->match == MATCH_APPLIED && row_is_dated(row)) {
             row->is_done = true; /* Saves reading the order again. */
             sending->unchanged++;
             continue;

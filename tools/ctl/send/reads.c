@@ -158,8 +158,9 @@ compare_rows(void *context, uint32_t index, json_t *history)
 {
     const struct lookup *lookup = context;
     json_t *order = json_array_get(lookup->orders, index);
-    used_ids_find(lookup->sending, lookup->rows[index], order, history);
-    if (lookup->sending->ctl->request_id_column == NULL) {
+    if (lookup->sending->ctl->request_id_column != NULL) {
+        used_ids_find(lookup->sending, lookup->rows[index], order, history);
+    } else {
         repeats_find(lookup->sending, lookup->rows[index], order, history);
     }
 }

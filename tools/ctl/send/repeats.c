@@ -106,15 +106,12 @@ compare_values(const struct matching *matching, const struct candidate *candidat
 
 /* -- Claims ---------------------------------------------------------------------------------- */
 
-/* A row without a run is compared with all runs, in case the user has forgotten the option. A dated
- * row that was sent without a run is still the same row when the user adds one, unless it was
- * undone. */
+/* Histories have events that 0.9.0 or earlier has sent with --run. A row is compared with those of
+ * all runs, so that their files are not booked again. Only a rejected row has a run of its own. */
 static bool
 shares_run(const struct row *row, const struct past_event *event)
 {
-    return event->id.ordinal != 0 &&
-           (row->id.run == event->id.run || row->id.run == 0 ||
-            (event->id.run == 0 && row->id.time_us != 0 && !event->is_undone));
+    return event->id.ordinal != 0 && (row->id.run == 0 || row->id.run == event->id.run);
 }
 
 static bool
@@ -164,7 +161,7 @@ is_changed_row(const struct matching *matching, const struct candidate *candidat
     if (row->is_carried) {
         return has_same_number(row, event);
     }
-    if (!row_is_distinct(row) && candidate->attributes != NULL) {
+    if (!row_is_dated(row) && candidate->attributes != NULL) {
         return event->id.time_us == 0 &&
                compare_values(matching, candidate, event) == DIFFERENCE_PERSONAL;
     }
@@ -172,26 +169,7 @@ is_changed_row(const struct matching *matching, const struct candidate *candidat
            (has_same_time(row, event) && (event->to == row->state || event->to < 0));
 }
 
-/* A dated row without a run belongs to all runs, even after an undo has forced it into one. */
-static bool
-is_resent_row(const struct matching *matching, const struct candidate *candidate,
-              const struct past_event *event)
-{
-    const struct row *row = candidate->row;
-    if (row->id.time_us == 0 || row->id.time_us != event->id.time_us || event->is_undone ||
-        (row->is_carried && !has_same_number(row, event))) {
-        return false;
-    }
-    for (const struct past_event *first = matching->events; first < event; first++) {
-        if (first->is_undone && first->id.run == 0 && first->id.origin == event->id.origin) {
-            return compare_values(matching, candidate, event) == DIFFERENCE_NONE;
-        }
-    }
-    return false;
-}
-
-/* For a dated row, a run's name does not show that the user wants to repeat it after an undo. Only
- * a file of refused rows does. */
+/* Also finds a row whose time has lost its seconds, before another row can claim its event. */
 static bool
 is_undone_row(const struct matching *matching, const struct candidate *candidate,
               const struct past_event *event)
@@ -209,40 +187,6 @@ is_undone_row(const struct matching *matching, const struct candidate *candidate
         }
     }
     return compare_values(matching, candidate, event) == DIFFERENCE_NONE;
-}
-
-/* Files with different runs can overlap by mistake. With a time, that is more likely than a second
- * payment of the same amount. */
-static bool
-is_row_of_other_run(const struct matching *matching, const struct candidate *candidate,
-                    const struct past_event *event)
-{
-    const struct row *row = candidate->row;
-    return row->id.time_us != 0 && has_same_time(row, event) && !event->is_undone &&
-           !shares_run(row, event) && (!row->is_carried || has_same_number(row, event)) &&
-           compare_values(matching, candidate, event) == DIFFERENCE_NONE;
-}
-
-/* A file of undone rows stays around after it has been sent, and any new run would repeat it.
- * Values are ignored, because the repeat may have corrected them. */
-static bool
-is_repeat_of_undone_row(const struct matching *matching, const struct candidate *candidate,
-                        const struct past_event *event)
-{
-    const struct row *row = candidate->row;
-    if (!row->was_undone || event->is_undone || row->id.ordinal != event->id.ordinal) {
-        return false;
-    }
-    if (row->id.time_us == 0 && has_same_number(row, event)) {
-        return true; /* See row_carry_id(). */
-    }
-    for (const struct past_event *first = matching->events; first < event; first++) {
-        if (first->is_undone && first->id.origin == event->id.origin &&
-            first->id.time_us == row->id.time_us) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static void
@@ -271,8 +215,8 @@ claim_events(struct matching *matching, enum row_match match,
     }
 }
 
-/* Finds the undone rows that another run has sent again. Without a time, that run's event may also
- * be the next instalment. */
+/* Finds the undone rows that were sent again with --run. Without a time, that event may also be
+ * the next instalment. */
 static void
 claim_resent_events(struct matching *matching)
 {
@@ -333,10 +277,8 @@ number_new_rows(struct matching *matching)
 {
     json_t *counters = json_object();
     struct row *first = matching->rows->row;
-    struct row fresh = {.id.run = row_id_run(matching->sending->ctl->run)};
     for (const struct past_event *event = matching->events; event < matching->events_end; event++) {
-        fresh.id.time_us = event->id.time_us;
-        if (shares_run(&fresh, event)) {
+        if (event->id.ordinal != 0) {
             (void)count_up(counters, event->id.origin, event->id.ordinal);
         }
     }
@@ -470,8 +412,7 @@ judge_unclaimed_rows(struct matching *matching)
         } else if (similar != NULL) {
             set_match(row, MATCH_SIMILAR, similar);
         }
-        if (removed_us != 0 && row->id.time_us <= removed_us &&
-            (row->match == MATCH_NONE || row->id.run != 0) &&
+        if (removed_us != 0 && row->id.time_us <= removed_us && row->match == MATCH_NONE &&
             can_reach(versions->latest, row->state, state, QO_STATES_MAX)) {
             bool precedes_sent_row = next != NULL && row->id.time_us == 0;
             row->match =
@@ -480,8 +421,8 @@ judge_unclaimed_rows(struct matching *matching)
     }
 }
 
-/* Finds the rows with values that only seem to have been skipped. A run never skips such a row. And
- * after a new row in the same cycle, the order would have been in another state. */
+/* Finds the rows with values that only seem to have been skipped. After a new row in the same
+ * cycle, the order would have been in another state. */
 static void
 find_inserted_rows(const struct matching *matching)
 {
@@ -491,11 +432,9 @@ find_inserted_rows(const struct matching *matching)
         struct row *row = one->row;
         if (row->match != MATCH_SKIPPED) {
             added = one->claimed == NULL && row->is_valid ? row : NULL;
-        } else if (row->has_values &&
-                   (row->id.run != 0 ||
-                    (added != NULL && row->id.time_us != 0 &&
-                     can_reach(latest, row->state, added->state, QO_STATES_MAX) &&
-                     can_reach(latest, added->state, row->state, QO_STATES_MAX)))) {
+        } else if (row->has_values && added != NULL && row->id.time_us != 0 &&
+                   can_reach(latest, row->state, added->state, QO_STATES_MAX) &&
+                   can_reach(latest, added->state, row->state, QO_STATES_MAX)) {
             row->match = MATCH_INSERTED;
         }
     }
@@ -534,7 +473,7 @@ check_for_surplus(const struct matching *matching, const struct candidate *one)
     }
 }
 
-/* Whatever other runs have sent in the meantime, a dated refused row must not give its order more
+/* Whatever other files have sent in the meantime, a dated refused row must not give its order more
  * equal events than its original file had rows. */
 static void
 limit_dated_rows(const struct matching *matching)
@@ -630,12 +569,9 @@ repeats_find(struct sending *sending, struct row *first, json_t *order, json_t *
     number_by_position(first);
     claim_events(&matching, MATCH_APPLIED, is_same_row);
     claim_events(&matching, MATCH_APPLIED, is_moved_row);
-    claim_events(&matching, MATCH_APPLIED, is_resent_row);
     claim_events(&matching, MATCH_UNDONE, is_undone_row);
     claim_events(&matching, MATCH_DIFFERENT, is_changed_row);
     claim_resent_events(&matching);
-    claim_events(&matching, MATCH_SIMILAR, is_row_of_other_run);
-    claim_events(&matching, MATCH_SIMILAR, is_repeat_of_undone_row);
     number_new_rows(&matching);
     judge_unclaimed_rows(&matching);
     find_inserted_rows(&matching);

@@ -2,7 +2,7 @@
  * repeats: finds the rows of an order that earlier commands have sent, and numbers the others.
  *
  * Each event of the history can be claimed by one row, so two equal rows need two events. A row
- * claims an event by its run, time, state and values, so the sequence of rows does not matter. A
+ * claims an event by its time, state and values, so the sequence of rows does not matter. A
  * row from a file of refused rows claims only the event with its id, because the equal rows that
  * were accepted are missing from that file.
  *

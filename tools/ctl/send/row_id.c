@@ -15,12 +15,6 @@
 #define PREFIX "send"
 #define RUN_MAX UINT64_C(0xffffffffffff)
 
-uint64_t
-row_id_run(const char *name)
-{
-    return name != NULL ? hash_xxh64(bytes_text(name)) % RUN_MAX + 1 : 0;
-}
-
 uint32_t
 row_id_origin(const struct record *record)
 {

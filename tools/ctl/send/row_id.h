@@ -13,14 +13,13 @@
 #include "tables/records.h"
 
 struct row_id {
-    uint64_t run;     /* The hash of --run, or 0. */
+    uint64_t run;     /* 0, or the hash of --run, an option of 0.9.0 and earlier. */
     int64_t time_us;  /* The row's `entered_at`, or 0. */
     uint32_t origin;  /* The hash of the row's order, state and time before any correction. */
     uint32_t ordinal; /* Numbers the rows with the same origin, from 1. */
     uint32_t check;   /* See row_id_check(). */
 };
 
-uint64_t row_id_run(const char *name); /* Returns 0 only for NULL. */
 uint32_t row_id_origin(const struct record *record);
 /* Hashes the attributes that `event` overwrites with `set`, because the history does not show the
  * values that were sent. Omits those that are personal up to the version `latest`. Returns 0 if

@@ -43,9 +43,7 @@ unpack_json(const char **at)
 
 #define UNDONE_SUFFIX "u"
 
-/* Reads the id that row_carry_id() has written. The row keeps its run, because a repeat of the
- * original file would not find it in another one. But an undone row needs another run, so that it
- * is not repeated along with the corrected rows of its file. */
+/* Reads the id that row_carry_id() has written. */
 static void
 read_carried_id(struct row *row, struct record *record)
 {
@@ -58,18 +56,16 @@ read_carried_id(struct row *row, struct record *record)
     }
     if (row->is_carried) {
         row->was_undone = end[0] != '\0';
-        if (row->was_undone && (row->id.run == 0 || row->id.run == id.run)) {
+        if (row->was_undone) {
             (void)record_reject(record,
                                 "the row was sent and then undone; to resend it, " ROW_ADVICE);
-        } else if (row->was_undone) {
-            id.run = row->id.run;
-        } else if (id.run != 0 && row->id.run != 0 && id.run != row->id.run) {
-            (void)record_reject(
-                record,
-                "the row was refused in another run; omit --run, or clear `" RECORD_REFUSED_ID
-                "` if the row is new");
+        } else if (id.run != 0) {
+            /* Without its run, the row cannot be told from an equal one that was booked. */
+            (void)record_reject(record,
+                                "the row was refused with --run, which no longer exists; if "
+                                "the order's history does not have it, " ROW_ADVICE);
         }
-        row->id.run = id.run != 0 ? id.run : row->id.run;
+        row->id.run = id.run;
         row->id.origin = id.origin;
         row->id.ordinal = id.ordinal;
     } else if (record->refused_id[0] != '\0') {
@@ -96,12 +92,7 @@ row_carry_id(const struct row *row, struct record *record)
 {
     char id[QO_REQUEST_ID_MAX + 1];
     if (record->refused_id[0] == '\0') {
-        struct row_id carried = row->id;
-        if (row->match == MATCH_UNDONE && !row->was_undone && row->id.time_us == 0) {
-            /* Only their runs told such rows apart, and their repeats may share one. */
-            carried.origin += (uint32_t)row->version;
-        }
-        row_id_format(&carried, id);
+        row_id_format(&row->id, id);
         (void)snprintf(record->refused_id, sizeof record->refused_id, "%s+%u%s", id, row->siblings,
                        row->match == MATCH_UNDONE || row->was_undone ? UNDONE_SUFFIX : "");
     }
@@ -153,14 +144,13 @@ rows_compare_times(struct row *first, int64_t sent_us)
 }
 
 static struct row
-pack_row(struct rows *rows, struct record *record, uint64_t run, bool keeps_source)
+pack_row(struct rows *rows, struct record *record, bool keeps_source)
 {
-    struct row row = {
-        .id = {.run = run, .time_us = record->entered_us, .origin = row_id_origin(record)},
-        .line = record->line,
-        .until_us = find_period_end(record),
-        .offset = rows->text.size,
-        .state = record->state};
+    struct row row = {.id = {.time_us = record->entered_us, .origin = row_id_origin(record)},
+                      .line = record->line,
+                      .until_us = find_period_end(record),
+                      .offset = rows->text.size,
+                      .state = record->state};
     read_carried_id(&row, record);
     if (row.is_carried && record->problem == NULL) {
         reject_copied_id(rows, record);
@@ -199,12 +189,6 @@ rows_record(const struct rows *rows, const struct row *row)
     if (record.attributes == NULL) {
         (void)record_reject(&record, "%s", row->is_valid ? "the attributes are invalid" : problem);
     }
-    if (row->id.run != 0 && row->use.version != 0) {
-        (void)record_reject(&record,
-                            "version %llu of order '%s' has the request id '%s'; delete the row, "
-                            "or " ROW_ADVICE,
-                            (unsigned long long)row->use.version, id, request_id);
-    }
     return record;
 }
 
@@ -240,7 +224,7 @@ link_rows(struct rows *rows)
 }
 
 void
-rows_read(struct rows *rows, struct records *records, const char *run, bool keeps_source)
+rows_read(struct rows *rows, struct records *records, bool keeps_source)
 {
     struct record record;
     size_t capacity = 0;
@@ -252,7 +236,7 @@ rows_read(struct rows *rows, struct records *records, const char *run, bool keep
         rows->machine = record.machine;
         rows->has_created = rows->has_created || record.created_us != 0;
         rows->has_entered = rows->has_entered || record.entered_us != 0;
-        rows->list[rows->count++] = pack_row(rows, &record, row_id_run(run), keeps_source);
+        rows->list[rows->count++] = pack_row(rows, &record, keeps_source);
         record_release(&record);
     }
     link_rows(rows);

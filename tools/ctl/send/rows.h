@@ -93,8 +93,8 @@ struct rows {
     bool has_created, has_entered; /* A row has this time. */
 };
 
-/* Reads the rest of `records`. `run` may be NULL. A file of refused rows needs `keeps_source`. */
-void rows_read(struct rows *rows, struct records *records, const char *run, bool keeps_source);
+/* Reads the rest of `records`. A file of refused rows needs `keeps_source`. */
+void rows_read(struct rows *rows, struct records *records, bool keeps_source);
 void rows_free(struct rows *rows);
 
 /* Returns the id of the row's order, or "". */
@@ -112,11 +112,11 @@ void rows_compare_times(struct row *first, int64_t sent_us);
 /* A refused row outdates no later row: its time may be wrong, or it may depend on that row. */
 void rows_ignore_time(struct row *refused);
 
-/* Reports whether a time or a run tells the row from an equal one in a later file. */
+/* Reports whether a time distinguishes the row from an equal one in a later file. */
 static inline bool
-row_is_distinct(const struct row *row)
+row_is_dated(const struct row *row)
 {
-    return row->id.run != 0 || row->id.time_us != 0;
+    return row->id.time_us != 0;
 }
 
 #endif

@@ -55,14 +55,14 @@ struct record_options {
     /* Rows may repeat an id, for example to list several events for one order. Each row is returned
      * as a record of its own. */
     bool rows_are_steps;
-    /* With `rows_are_steps`: each row needs a request id, but no state. */
-    bool rows_are_transitions;
+    /* With `rows_are_steps`: each row needs a request id in this column or key, but no state. May
+     * be NULL. */
+    const char *request_id_column;
     bool rows_are_creations; /* With `rows_are_steps`: a row needs neither of these. */
     /* Warns about a status column that is not used. With `rows_are_creations`, it is an error. */
     bool checks_status;
-    const char *request_id_column; /* A column or key; may be NULL. */
-    bool has_refused_ids;          /* Reads and writes RECORD_REFUSED_ID. */
-    bool rows_are_resources;       /* The id is in the column `name`, and rows may repeat it. */
+    bool has_refused_ids;    /* Reads and writes RECORD_REFUSED_ID. */
+    bool rows_are_resources; /* The id is in the column `name`, and rows may repeat it. */
     /* If set, each record is read with the version in its `machine_version`. The function returns
      * NULL if that is not available. The file must be JSON, and there must be no `maps`. */
     const struct machine *(*find_version)(void *context, const char *name, uint64_t version);

@@ -11,18 +11,20 @@
 #ifndef CTL_COMMANDS_H
 #define CTL_COMMANDS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
-#include "cli/option_set.h"
 #include "common/bytes.h"
 
 struct ctl;
+
+enum { COMMAND_OPTIONS_MAX = 24 };
 
 struct command {
     const char *noun, *verb; /* `verb` is "" for a command of one word. */
     const char *arguments;   /* Their names, such as "ID EVENT"; "" if there are none. */
     int arguments_min, arguments_max;
-    option_set options; /* The accepted options. */
+    int options[COMMAND_OPTIONS_MAX]; /* Its keys of cli/options.def, followed by zeros. */
     const char *summary;
     /* The end of the command's help: example command lines, optionally followed by explanations.
      * Each line ends with '\n'. */
@@ -32,6 +34,9 @@ struct command {
 
 extern const struct command commands[];
 extern const uint32_t commands_count;
+
+/* `key` is from cli/options.def. */
+bool command_has_option(const struct command *command, int key);
 
 /* Returns the name of the argument at index `place`: "EVENT" for index 1 of "ID EVENT". Returns an
  * empty string if `arguments` has too few words. */

@@ -174,14 +174,14 @@ static void
 every_option_belongs_to_a_command(void **state)
 {
     (void)state;
-    option_set taken = 0;
-    for (uint32_t i = 0; i < commands_count; i++) {
-        taken |= commands[i].options;
-    }
     assert_int_equal(option_specs_count, KEYS_END - 1);
     for (uint32_t i = 0; i < option_specs_count; i++) {
         assert_int_equal(option_specs[i].key, (int)i + 1);
-        assert_true(option_specs[i].key < KEY_OWN || (taken & OWN(option_specs[i].key)) != 0);
+        bool is_taken = option_specs[i].key < KEY_OWN;
+        for (uint32_t j = 0; j < commands_count; j++) {
+            is_taken = is_taken || command_has_option(&commands[j], option_specs[i].key);
+        }
+        assert_true(is_taken);
     }
 }
 

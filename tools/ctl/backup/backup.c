@@ -219,7 +219,7 @@ may_write(const struct ctl *ctl, const struct target *target)
                 target->path);
         return false;
     }
-    if ((ctl->given & OWN(KEY_FORCE)) != 0) {
+    if (ctl->given[KEY_FORCE]) {
         return true;
     }
     fprintf(stderr,
@@ -235,7 +235,7 @@ make_missing_directory(const struct ctl *ctl, const char *path)
 {
     const char *slash = strrchr(path, '/');
     bool names_directory =
-        strchr(slash == NULL ? path : slash, '.') == NULL && (ctl->given & OWN(KEY_FORCE)) == 0;
+        strchr(slash == NULL ? path : slash, '.') == NULL && !ctl->given[KEY_FORCE];
     if (!names_directory || access(path, F_OK) == 0) {
         return true;
     }

@@ -294,7 +294,7 @@ static void
 restore_when_ready(struct drill *drill)
 {
     const struct ctl *ctl = drill->ctl;
-    int64_t wait_ms = (ctl->given & OWN(KEY_WAIT)) != 0 ? (int64_t)ctl->wait_ms : WAIT_MS_DEFAULT;
+    int64_t wait_ms = ctl->given[KEY_WAIT] ? (int64_t)ctl->wait_ms : WAIT_MS_DEFAULT;
     int64_t backoff_ms = BACKOFF_MS_MIN, begin_us = drill->point.monotonic_us;
     uint32_t failures = 0, moves = 0, downloads = 0;
     for (enum drill_cause previous = DRILL_PASSED; drill_signal() == 0; previous = drill->cause) {

@@ -27,7 +27,7 @@ is_one_object(const struct pages *pages)
 static void
 print_row_count(const struct pages *pages)
 {
-    if ((pages->ctl->given & OWN(KEY_ALL)) != 0 && isatty(STDERR_FILENO) == 1 &&
+    if (pages->ctl->given[KEY_ALL] && isatty(STDERR_FILENO) == 1 &&
         (isatty(STDOUT_FILENO) == 0 || is_one_object(pages))) {
         (void)dprintf(STDERR_FILENO, "\r%llu %s%s", (unsigned long long)pages->count, pages->name,
                       json_is_null(pages->next) ? "\n" : "");
@@ -130,7 +130,7 @@ pages_fetch(struct pages *pages, struct qo_request *request,
             json_t *(*make_rows)(const struct ctl *ctl, const struct qo_result *result))
 {
     struct ctl *ctl = pages->ctl;
-    bool all = (ctl->given & OWN(KEY_ALL)) != 0;
+    bool all = ctl->given[KEY_ALL];
     int status = EXIT_OK;
     if (all || ctl->limit > 0) {
         (void)qo_request_set_integer(request, "limit", all ? QO_LIMIT_MAX : (int64_t)ctl->limit);

@@ -269,7 +269,7 @@ static int
 add_token(struct ctl *ctl, const char *name, json_t *tokens)
 {
     char token[TOKEN_TEXT_SIZE];
-    if ((ctl->given & OWN(KEY_ONLY)) != 0) {
+    if (ctl->given[KEY_ONLY]) {
         (void)json_array_clear(tokens);
     }
     if (json_array_size(tokens) >= QO_PRINCIPAL_TOKENS_MAX) {
@@ -308,8 +308,8 @@ int
 run_access_token(struct ctl *ctl)
 {
     const char *name = ctl->arguments[0];
-    bool revokes_old = (ctl->given & OWN(KEY_REVOKE_OLD)) != 0;
-    if (revokes_old && (ctl->given & OWN(KEY_ONLY)) != 0) {
+    bool revokes_old = ctl->given[KEY_REVOKE_OLD];
+    if (revokes_old && ctl->given[KEY_ONLY]) {
         fprintf(stderr, "quorderctl: --only and --revoke-old cannot be used together.\n");
         return EXIT_USAGE;
     }

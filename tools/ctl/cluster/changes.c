@@ -148,7 +148,7 @@ send_change(struct ctl *ctl, const struct change *change)
     if (change->address != NULL) {
         (void)qo_request_set_text(request, "address", change->address);
     }
-    if ((ctl->given & OWN(KEY_FORCE)) != 0) {
+    if (ctl->given[KEY_FORCE]) {
         (void)qo_request_set_boolean(request, "force", true);
     }
     struct qo_result *result = ctl_call(ctl, request);

@@ -86,7 +86,7 @@ describe_health(struct ctl *ctl, json_t *answers, struct status *status)
 {
     struct buf names = {0};
     const char *leader = view_leader(status->newest);
-    bool is_shown = ctl->format == FORMAT_TABLE || (ctl->given & OWN(KEY_CHECK)) != 0;
+    bool is_shown = ctl->format == FORMAT_TABLE || ctl->given[KEY_CHECK];
     status->is_healthy = health_describe(status->members, leader, &status->health);
     if (view_is_stalled(ctl, status->newest)) {
         buf_clear(&status->health);
@@ -244,7 +244,7 @@ run_cluster_status(struct ctl *ctl)
         print_status(ctl, &status);
         print_index_builds(ctl, answers);
         older_tools_print(answers);
-        exit_status = (ctl->given & OWN(KEY_CHECK)) != 0 ? check_health(ctl, &status) : EXIT_OK;
+        exit_status = ctl->given[KEY_CHECK] ? check_health(ctl, &status) : EXIT_OK;
         buf_free(&status.health);
         json_decref(answers);
         json_decref(first);

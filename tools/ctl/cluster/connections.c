@@ -51,7 +51,7 @@ int
 run_cluster_connections(struct ctl *ctl)
 {
     struct qo_request *request = qo_request_new("cluster.connections", QO_EFFECT_NONE);
-    if ((ctl->given & OWN(KEY_LIMIT)) != 0) {
+    if (ctl->given[KEY_LIMIT]) {
         (void)qo_request_set_integer(request, "limit", (int64_t)ctl->limit);
     }
     struct qo_result *result = ctl_call(ctl, request);

@@ -154,13 +154,13 @@ set_options(struct ctl *ctl, struct qo_request *request)
     if (ctl->include != NULL) {
         consumer_set_json(request, "include", read_names(ctl->include));
     }
-    if ((ctl->given & OWN(KEY_SKIP_IMPORTED)) != 0) {
+    if (ctl->given[KEY_SKIP_IMPORTED]) {
         consumer_set_json(request, "skip_imported", json_true());
     }
-    if ((ctl->given & OWN(KEY_CONCURRENCY)) != 0) {
+    if (ctl->given[KEY_CONCURRENCY]) {
         (void)qo_request_set_integer(request, "concurrency", (int64_t)ctl->concurrency);
     }
-    if ((ctl->given & OWN(KEY_FROM_SEQ)) != 0) {
+    if (ctl->given[KEY_FROM_SEQ]) {
         (void)qo_request_set_integer(request, "from_seq", (int64_t)ctl->from_seq);
     }
     return (ctl->retry == NULL || set_delays(ctl, request)) &&
@@ -262,26 +262,26 @@ copy_settings(const struct ctl *ctl, const json_t *stored, int64_t shards,
 {
     static const struct {
         const char *key;
-        option_set option;
+        int option; /* 0 if the setting has none. */
     } settings[] = {
-        {"machines", OWN(KEY_MACHINE)},
-        {"states", OWN(KEY_STATE)},
-        {"events", OWN(KEY_EVENT)},
-        {"enters", OWN(KEY_ENTERS)},
-        {"resources", OWN(KEY_RESOURCE)},
-        {"match", OWN(KEY_MATCH)},
-        {"skip_imported", OWN(KEY_SKIP_IMPORTED)},
-        {"include", OWN(KEY_INCLUDE)},
-        {"concurrency", OWN(KEY_CONCURRENCY)},
-        {"lease_ms", OWN(KEY_LEASE)},
-        {"retry_ms", OWN(KEY_RETRY)},
-        {"url", OWN(KEY_URL)},
+        {"machines", KEY_MACHINE},
+        {"states", KEY_STATE},
+        {"events", KEY_EVENT},
+        {"enters", KEY_ENTERS},
+        {"resources", KEY_RESOURCE},
+        {"match", KEY_MATCH},
+        {"skip_imported", KEY_SKIP_IMPORTED},
+        {"include", KEY_INCLUDE},
+        {"concurrency", KEY_CONCURRENCY},
+        {"lease_ms", KEY_LEASE},
+        {"retry_ms", KEY_RETRY},
+        {"url", KEY_URL},
         {"max_failures", 0},
         {"skip_dead", 0},
     };
     for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
         json_t *value = json_object_get(stored, settings[i].key);
-        if ((ctl->given & settings[i].option) == 0 && value != NULL && !json_is_null(value)) {
+        if (!ctl->given[settings[i].option] && value != NULL && !json_is_null(value)) {
             consumer_set_json(request, settings[i].key, json_incref(value));
         }
     }
@@ -289,7 +289,7 @@ copy_settings(const struct ctl *ctl, const json_t *stored, int64_t shards,
     if (json_integer_at(stored, "max_leases") != shards) {
         (void)qo_request_set_integer(request, "max_leases", json_integer_at(stored, "max_leases"));
     }
-    if ((ctl->given & OWN(KEY_NEW_SECRET)) != 0) {
+    if (ctl->given[KEY_NEW_SECRET]) {
         set_next_secret(stored, request);
     }
 }
@@ -317,7 +317,7 @@ repeats_stored_match(const struct ctl *ctl, const json_t *stored)
 static bool
 update_match(struct ctl *ctl, const json_t *stored, struct qo_request *request)
 {
-    if ((ctl->given & OWN(KEY_MACHINE)) != 0) {
+    if (ctl->given[KEY_MACHINE]) {
         return set_match(ctl, ctl->machines, ctl->machines_count, request);
     }
     const json_t *list = json_object_get(stored, "machines");
@@ -453,7 +453,7 @@ update_stored(struct ctl *ctl, struct qo_request *request)
 int
 run_consumer_update(struct ctl *ctl)
 {
-    if (ctl->given == 0) {
+    if (ctl->given_count == 0) {
         fprintf(stderr,
                 "quorderctl: consumer update requires a setting, such as --concurrency 8.\n");
         return EXIT_USAGE;
@@ -476,7 +476,7 @@ replace_stored(struct ctl *ctl, struct qo_request *request)
     enum put_outcome outcome = PUT_UNCHANGED;
     struct qo_result *result = fetch_stored(ctl, &stored);
     /* A new consumer gets a new secret anyway. */
-    bool rotates = (ctl->given & OWN(KEY_NEW_SECRET)) != 0 && result != NULL &&
+    bool rotates = ctl->given[KEY_NEW_SECRET] && result != NULL &&
                    qo_result_code(result) != QO_CODE_NOT_FOUND;
     int status = result == NULL || rotates ? ctl_check_result(ctl, result) : EXIT_OK;
     if (status != EXIT_OK) {
@@ -501,7 +501,7 @@ replace_stored(struct ctl *ctl, struct qo_request *request)
 int
 run_consumer_put(struct ctl *ctl)
 {
-    if (ctl->given == OWN(KEY_NEW_SECRET)) {
+    if (ctl->given[KEY_NEW_SECRET] && ctl->given_count == 1) {
         return run_consumer_update(ctl);
     }
     struct qo_request *request = consumer_request(ctl, "consumer.put", QO_EFFECT_WRITE);

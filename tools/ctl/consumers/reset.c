@@ -172,8 +172,8 @@ print_requeued_failures(const struct survey *survey)
 static int
 read_position(struct ctl *ctl, const char *verb)
 {
-    bool has_since = (ctl->given & OWN(KEY_SINCE)) != 0;
-    if (has_since == ((ctl->given & OWN(KEY_FROM_SEQ)) != 0)) {
+    bool has_since = ctl->given[KEY_SINCE];
+    if (has_since == ctl->given[KEY_FROM_SEQ]) {
         fprintf(stderr, "quorderctl: consumer %s requires --from-seq or --since%s.\n", verb,
                 has_since ? ", but not both" : "");
         return EXIT_USAGE;

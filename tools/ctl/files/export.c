@@ -116,7 +116,7 @@ find_columns(struct export *export)
             versions[found++] = machine_cache_get(&export->cache, name, machines[i].version);
         }
     }
-    if (status == EXIT_OK && found > 0 && (export->ctl->given & OWN(KEY_NEW_NAMES)) != 0) {
+    if (status == EXIT_OK && found > 0 && export->ctl->given[KEY_NEW_NAMES]) {
         export->old_names = old_names_find(versions, found, NULL);
     }
     if (status == EXIT_OK) {
@@ -471,7 +471,7 @@ run_order_export(struct ctl *ctl)
                             .columns = json_object(),
                             .personal = json_object(),
                             .renames = json_object(),
-                            .omits_personal = (ctl->given & OWN(KEY_WITHOUT_PERSONAL)) != 0};
+                            .omits_personal = ctl->given[KEY_WITHOUT_PERSONAL]};
     struct filters filters;
     ctl->subject_machine = ctl->arguments[0];
     int status = filters_open(&filters, ctl, QO_LIMIT_MAX);

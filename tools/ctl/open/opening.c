@@ -22,7 +22,7 @@ bool
 opening_has_option(const struct opening *opening, enum ctl_key key)
 {
     QO_PRE(key >= KEY_OWN);
-    return (opening->ctl->given & OWN(key)) != 0;
+    return opening->ctl->given[key];
 }
 
 bool

@@ -398,7 +398,7 @@ run_order_batch(struct ctl *ctl)
     batch->ctl = ctl;
     batch->list.lookups = (struct operations_lookups){find_batch_machine, call_for_batch, batch};
     batch->cache.ctl = ctl;
-    batch->list.is_atomic = (ctl->given & OWN(KEY_ATOMIC)) != 0;
+    batch->list.is_atomic = ctl->given[KEY_ATOMIC];
     batch->rows = json_array();
     if (batch->list.is_atomic) {
         ctl_make_request_id(ctl, "request id");

@@ -101,7 +101,7 @@ static bool
 print_feed_events(struct tail *tail, const struct qo_event *events, size_t count)
 {
     struct ctl *ctl = tail->ctl;
-    bool skips_imported = (ctl->given & OWN(KEY_SKIP_IMPORTED)) != 0;
+    bool skips_imported = ctl->given[KEY_SKIP_IMPORTED];
     for (size_t i = 0; i < count; i++) {
         if (ctl->limit > 0 && tail->printed == ctl->limit) {
             break;
@@ -293,7 +293,7 @@ follow_feed(struct tail *tail)
         .states = ctl->states_count > 0 ? ctl->states : NULL,
         .states_count = ctl->states_count,
     };
-    bool has_start = (ctl->given & OWN(KEY_FROM_SEQ)) != 0;
+    bool has_start = ctl->given[KEY_FROM_SEQ];
     struct qo_feed_options options = {.from_seq = has_start ? ctl->from_seq : QO_SEQ_NEXT,
                                       .epoch = ctl->epoch,
                                       .filter = &filter,
@@ -338,6 +338,6 @@ int
 run_feed_tail(struct ctl *ctl)
 {
     struct tail tail = {.ctl = ctl, .status = STATUS_RUNNING};
-    return (ctl->given & OWN(KEY_NO_FOLLOW)) != 0 ? feed_scan(ctl, print_scanned, &tail)
+    return ctl->given[KEY_NO_FOLLOW] ? feed_scan(ctl, print_scanned, &tail)
                                                   : follow_feed(&tail);
 }

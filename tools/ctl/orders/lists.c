@@ -27,7 +27,7 @@ print_pages(struct filters *filters)
                           .option = "cursor",
                           .columns = orders_columns,
                           .columns_count = ORDERS_COLUMNS};
-    bool all = (ctl->given & OWN(KEY_ALL)) != 0;
+    bool all = ctl->given[KEY_ALL];
     int status = EXIT_OK;
     range_extend_pages(&filters->range, &pages);
     for (bool more = true; more && status == EXIT_OK;) {
@@ -62,8 +62,8 @@ static int
 print_filtered(struct ctl *ctl, enum search_output output)
 {
     struct filters filters;
-    bool all = (ctl->given & OWN(KEY_ALL)) != 0;
-    bool only_failing = (ctl->given & OWN(KEY_FAILING)) != 0;
+    bool all = ctl->given[KEY_ALL];
+    bool only_failing = ctl->given[KEY_FAILING];
     if (ctl->failed != NULL && !only_failing) {
         fprintf(stderr, "quorderctl: --failed requires --failing.\n");
         return EXIT_USAGE;
@@ -71,7 +71,7 @@ print_filtered(struct ctl *ctl, enum search_output output)
     ctl->subject_machine = ctl->arguments[0];
     int status = filters_open(&filters, ctl, all ? QO_LIMIT_MAX : ctl->limit);
     bool reads_histories =
-        (ctl->given & (OWN(KEY_FAILING) | OWN(KEY_WHY) | OWN(KEY_LAST_REASON))) != 0;
+        ctl->given[KEY_FAILING] || ctl->given[KEY_WHY] || ctl->given[KEY_LAST_REASON];
     if (status == EXIT_OK) {
         status = reads_histories ? search_print(&filters, output) : print_pages(&filters);
     }
@@ -154,7 +154,7 @@ count_by_state(struct ctl *ctl)
 int
 run_order_count(struct ctl *ctl)
 {
-    option_set own = ctl->given & ~(OWN(KEY_CONSISTENCY) | OWN(KEY_MIN_SEQ));
+    int own = ctl->given_count - ctl->given[KEY_CONSISTENCY] - ctl->given[KEY_MIN_SEQ];
     if (ctl->arguments_count == 0 && own != 0) {
         fprintf(stderr, "quorderctl: missing argument MACHINE, which filters and --why require.\n");
         return EXIT_USAGE;
@@ -162,10 +162,10 @@ run_order_count(struct ctl *ctl)
     if (ctl->arguments_count == 0) {
         return overview_print(ctl);
     }
-    if ((own & OWN(KEY_WHY)) != 0) {
+    if (ctl->given[KEY_WHY]) {
         return print_filtered(ctl, SEARCH_GROUPS);
     }
-    if ((own & ~OWN(KEY_MATCH)) != 0) {
+    if (own > (ctl->given[KEY_MATCH] ? 1 : 0)) {
         fprintf(stderr, "quorderctl: a plain count accepts only the filter --match; for other "
                         "filters, add --why.\n");
         return EXIT_USAGE;

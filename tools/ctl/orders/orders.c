@@ -213,7 +213,7 @@ int
 run_order_get(struct ctl *ctl)
 {
     if (ctl->arguments_count > 1) {
-        if ((ctl->given & OWN(KEY_AS_OF)) != 0) {
+        if (ctl->given[KEY_AS_OF]) {
             fprintf(stderr, "quorderctl: --as-of requires a single ID.\n");
             return EXIT_USAGE;
         }
@@ -239,7 +239,7 @@ static json_t *
 make_event_rows(struct pages *pages, const struct qo_event *events, size_t count, int64_t *last_us)
 {
     const struct ctl *ctl = pages->ctl;
-    bool descending = (ctl->given & OWN(KEY_DESCENDING)) != 0;
+    bool descending = ctl->given[KEY_DESCENDING];
     json_t *rows = json_array();
     for (size_t i = 0; i < count; i++) {
         json_t *row = json_of_event(&events[i]);
@@ -262,7 +262,7 @@ run_order_history(struct ctl *ctl)
     struct qo_request request = {.method = QO_METHOD_HISTORY,
                                  .id = ctl->arguments[0],
                                  .from_version = ctl->from_version,
-                                 .descending = (ctl->given & OWN(KEY_DESCENDING)) != 0,
+                                 .descending = ctl->given[KEY_DESCENDING],
                                  .limit = (uint32_t)ctl->limit,
                                  .consistency = ctl->consistency,
                                  .min_seq = ctl->min_seq};
@@ -271,7 +271,7 @@ run_order_history(struct ctl *ctl)
                           .option = "from_version",
                           .columns = event_columns,
                           .columns_count = COUNT(event_columns) - 1};
-    bool all = (ctl->given & OWN(KEY_ALL)) != 0;
+    bool all = ctl->given[KEY_ALL];
     request.limit = all ? QO_LIMIT_MAX : request.limit;
     int status = EXIT_OK;
     int64_t last_us = 0;

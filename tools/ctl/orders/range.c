@@ -26,7 +26,7 @@ find_conflict(const struct ctl *ctl)
     if (has_bound && ctl->prefix != NULL) {
         return "--prefix cannot be combined with --at-least or --below";
     }
-    return (ctl->given & OWN(KEY_NEWEST)) != 0
+    return ctl->given[KEY_NEWEST]
                ? "--newest cannot be combined with --by; for the highest value first, use "
                  "--descending"
                : NULL;

@@ -85,7 +85,7 @@ put_resource(struct ctl *ctl)
     (void)qo_request_set_text(request, "kind", resource.kind);
     (void)qo_request_set_text(request, "name", resource.name);
     (void)qo_request_set_integer(request, "capacity", (int64_t)capacity);
-    if ((ctl->given & OWN(KEY_EXPECT_CAPACITY)) != 0) {
+    if (ctl->given[KEY_EXPECT_CAPACITY]) {
         (void)qo_request_set_integer(request, "expect_capacity", (int64_t)ctl->expect_capacity);
     }
     struct qo_result *result = ctl_call(ctl, request);
@@ -122,7 +122,7 @@ accepts_options(const struct ctl *ctl, bool is_file)
                    {KEY_REFUSED, "refused", true},
                    {KEY_DRY_RUN, "dry-run", true}};
     for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
-        if ((ctl->given & OWN(options[i].key)) != 0 && options[i].needs_file != is_file) {
+        if (ctl->given[options[i].key] && options[i].needs_file != is_file) {
             fprintf(stderr, "quorderctl: --%s needs %s.\n", options[i].name,
                     is_file ? "KIND/NAME and CAPACITY; a file can have a column `expect_capacity`"
                             : "a file of resources");
@@ -132,7 +132,7 @@ accepts_options(const struct ctl *ctl, bool is_file)
     if (ctl->book != NULL) {
         return bookings_check_options(ctl);
     }
-    if ((ctl->given & (OWN(KEY_ID) | OWN(KEY_REASON) | OWN(KEY_ACTOR))) != 0) {
+    if (ctl->given[KEY_ID] || ctl->given[KEY_REASON] || ctl->given[KEY_ACTOR]) {
         fprintf(stderr, "quorderctl: --id, --reason and --actor need --book and a file.\n");
         return false;
     }

@@ -169,7 +169,7 @@ print_matches(struct search *search)
     for (bool more = true; more && status == EXIT_OK;) {
         json_t *rows = json_array();
         status = fill_page(search, rows);
-        more = (search->ctl->given & OWN(KEY_ALL)) != 0 && json_is_string(search->cursor);
+        more = search->ctl->given[KEY_ALL] && json_is_string(search->cursor);
         /* An empty first page would print the header before the column widths are known. */
         if (status == EXIT_OK && (!more || json_array_size(rows) > 0)) {
             range_fill_column(&search->filters->range, rows);
@@ -202,7 +202,7 @@ print_groups(struct search *search)
 {
     struct ctl *ctl = search->ctl;
     struct tally tally = {0};
-    uint64_t examined_max = (ctl->given & OWN(KEY_ALL)) != 0 ? UINT64_MAX : EXAMINED_MAX,
+    uint64_t examined_max = ctl->given[KEY_ALL] ? UINT64_MAX : EXAMINED_MAX,
              examined = 0;
     int64_t progress_us = 0;
     int status = EXIT_OK;
@@ -298,10 +298,10 @@ search_print(struct filters *filters, enum search_output output)
     struct search search = {.ctl = ctl,
                             .filters = filters,
                             .latest = catalog_latest(&catalog, bytes_text(ctl->arguments[0])),
-                            .only_failing = (ctl->given & OWN(KEY_FAILING)) != 0,
+                            .only_failing = ctl->given[KEY_FAILING],
                             .states = json_object()};
     search.shows_event =
-        !search.only_failing || (ctl->given & OWN(KEY_WHY)) != 0 || ctl->last_reason != NULL;
+        !search.only_failing || ctl->given[KEY_WHY] || ctl->last_reason != NULL;
     int status = is_open ? check_names(ctl, search.latest) : catalog_report_failure(&catalog);
     if (status == EXIT_OK && (search.only_failing || output == SEARCH_GROUPS)) {
         select_states(&search);

@@ -273,7 +273,7 @@ static uint32_t
 next_wait_ms(const struct consuming *consuming)
 {
     const struct ctl *ctl = consuming->ctl;
-    if ((ctl->given & OWN(KEY_WAIT)) == 0 || ctl->wait_ms >= consuming->idle_ms + WAIT_MS) {
+    if (!ctl->given[KEY_WAIT] || ctl->wait_ms >= consuming->idle_ms + WAIT_MS) {
         return WAIT_MS;
     }
     return ctl->wait_ms > consuming->idle_ms ? (uint32_t)(ctl->wait_ms - consuming->idle_ms) : 1;
@@ -362,7 +362,7 @@ static bool
 continues(const struct consuming *consuming)
 {
     const struct ctl *ctl = consuming->ctl;
-    bool has_waited = (ctl->given & OWN(KEY_WAIT)) != 0 && consuming->idle_ms >= ctl->wait_ms &&
+    bool has_waited = ctl->given[KEY_WAIT] && consuming->idle_ms >= ctl->wait_ms &&
                       consuming->idle_ms > 0;
     return !signals_arrived() && !has_waited && (ctl->limit == 0 || consuming->count < ctl->limit);
 }

@@ -159,7 +159,7 @@ keeps_result(const struct lease *lease)
 {
     const struct ctl *ctl = lease->ctl;
     return job_wait(lease->job, 0) && !signals_arrived() &&
-           ((ctl->given & OWN(KEY_WAIT)) == 0 ||
+           (!ctl->given[KEY_WAIT] ||
             (uint64_t)(clock_monotonic_us() - lease->job->ended_us) / 1000 < ctl->wait_ms);
 }
 

@@ -47,7 +47,7 @@ static bool
 may_wait(const struct ctl *ctl, int64_t since_us)
 {
     uint64_t waited_ms = (uint64_t)(clock_monotonic_us() - since_us) / 1000;
-    return !signals_arrived() && ((ctl->given & OWN(KEY_WAIT)) == 0 || waited_ms < ctl->wait_ms);
+    return !signals_arrived() && (!ctl->given[KEY_WAIT] || waited_ms < ctl->wait_ms);
 }
 
 void

@@ -115,7 +115,7 @@ send_event(struct worker *worker, struct lease *lease, const char *event, const 
         worker->status = ctl_report_failure(ctl, QO_OUTCOME_REFUSED, &failure, NULL);
     } else if (code == QO_CODE_OK) {
         print_sent_event(ctl, event, qo_result_receipt(result));
-        if (reason != NULL && (ctl->given & OWN(KEY_WAIT)) != 0) {
+        if (reason != NULL && ctl->given[KEY_WAIT]) {
             expect_retry(worker, lease->order, qo_result_receipt(result));
         }
     } else {
@@ -268,7 +268,7 @@ worker_continues(const struct worker *worker)
 static int
 run_worker(struct ctl *ctl, struct taker *taker)
 {
-    uint64_t wait_ms = (ctl->given & OWN(KEY_WAIT)) != 0 ? ctl->wait_ms : UINT64_MAX;
+    uint64_t wait_ms = ctl->given[KEY_WAIT] ? ctl->wait_ms : UINT64_MAX;
     bool has_order = true;
     struct worker worker = {.ctl = ctl, .retries = &taker->retries};
     int status = check_options(ctl);
@@ -293,9 +293,8 @@ run_worker(struct ctl *ctl, struct taker *taker)
 int
 run_order_take(struct ctl *ctl)
 {
-    const option_set worker_options =
-        OWN(KEY_DONE) | OWN(KEY_FAILED) | OWN(KEY_HEARTBEAT) | OWN(KEY_RETRY);
-    if (ctl->exec == NULL && (ctl->given & worker_options) != 0) {
+    bool has_worker_option = ctl->given[KEY_DONE] || ctl->given[KEY_FAILED] || ctl->given[KEY_HEARTBEAT] || ctl->given[KEY_RETRY];
+    if (ctl->exec == NULL && has_worker_option) {
         fprintf(stderr, "quorderctl: --done, --failed, --heartbeat and --retry require --exec.\n");
         return EXIT_USAGE;
     }

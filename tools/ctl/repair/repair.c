@@ -29,7 +29,7 @@ static const char *
 find_repair_usage_error(const struct ctl *ctl)
 {
     const bool is_migration = ctl->migration != 0;
-    if ((ctl->erased != NULL) + ((ctl->given & OWN(KEY_REMOVED)) != 0) + is_migration != 1) {
+    if ((ctl->erased != NULL) + ctl->given[KEY_REMOVED] + is_migration != 1) {
         return "requires one of --erased, --removed and --migration";
     }
     if (ctl->erased != NULL && ctl->erased[0] == '\0') {

@@ -144,7 +144,7 @@ plan_transition(struct sending *sending, struct transition *one, json_t *order)
                             record->id, record->request_id);
     } else if (is_predicted) {
         one->is_replayed = true;
-    } else if (id_is_hidden(use) && (sending->ctl->given & OWN(KEY_ASSUME_NEW)) == 0) {
+    } else if (id_is_hidden(use) && !sending->ctl->given[KEY_ASSUME_NEW]) {
         reject_hidden(one->row, record);
     } else {
         one->names = sending->versions.latest;

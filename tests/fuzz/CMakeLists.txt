@@ -40,7 +40,7 @@ qo_fuzz(members LINKS qo_apply qo_consensus qo_links PkgConfig::RAFT
     WRAPS frame_read hello_read message_decode entry_open entry_next
     RECORDS apply/entry consensus/links/links_hello consensus/links/links_message)
 target_include_directories(qo_fuzz_members PRIVATE "${PROJECT_SOURCE_DIR}/src/consensus")
-qo_fuzz(imports LINKS qo_tables WRAPS input_open RECORDS tools/csv tools/items)
+qo_fuzz(imports LINKS qo_plan WRAPS input_open RECORDS tools/csv tools/items)
 set_source_files_properties(imports.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # For memfd_create().
 qo_fuzz(json LINKS qo_gate WRAPS read_simple_json RECORDS gate/json_input gate/read_json)
 qo_fuzz(jwts LINKS qo_gate PkgConfig::CJOSE WRAPS keys_verify keys_read user_read RECORDS gate/jwt_input)

@@ -5,7 +5,7 @@
 #include <sys/mman.h>
 
 #include "fuzz.h"
-#include "tables/plan.h"
+#include "files/plan.h"
 #include "tables/records.h"
 #include "tools/input.h"
 

@@ -4,7 +4,7 @@ qo_builtin_machine("${PROJECT_SOURCE_DIR}/cluster/definitions/marketplace.yaml")
 add_library(qo_replay STATIC replay.c report.c rows.c steps.c)
 target_include_directories(qo_replay PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(qo_replay
-    PUBLIC qo_tables qo_tools_results qo_tools qo_common
+    PUBLIC qo_plan qo_tables qo_tools_results qo_tools qo_common
     PRIVATE PkgConfig::JANSSON qo_flags)
 
 add_executable(quorder-replay main.c)

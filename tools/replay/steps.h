@@ -7,7 +7,7 @@
  * column `status`, an event that leads to this state is added. It gets the timestamp of the latest
  * step. The data may imply a step that the machine does not allow. Such a step is sent unchanged,
  * and the cluster refuses it. In contrast, `quorderctl order import` plans only events that the
- * machine allows (tables/plan.h).
+ * machine allows (ctl/files/plan.h).
  *
  * Thread: main.
  */
@@ -19,7 +19,7 @@
 
 #include "quorder.h"
 #include "rows.h"
-#include "tables/plan.h"
+#include "files/plan.h"
 
 enum { STEP_WHY_SIZE = 160, STEPS_OF_A_ROW_MAX = ROW_STEPS + 1 };
 

@@ -9,7 +9,7 @@
 
 #include "common/bytes.h"
 #include "support/test.h"
-#include "tables/plan.h"
+#include "files/plan.h"
 
 static const char shop[] = "machine: shop\n"
                            "version: 1\n"

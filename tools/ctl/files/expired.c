@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tables/plan.h"
+#include "files/plan.h"
 #include "tools/json.h"
 
 struct expired_timeout {

@@ -23,7 +23,7 @@
 #include "machines/cache.h"
 #include "orders/filters.h"
 #include "tables/csv.h"
-#include "tables/plan.h"
+#include "files/plan.h"
 #include "tables/records.h"
 #include "tables/seen.h"
 #include "tables/values.h"

@@ -9,10 +9,10 @@
 #ifndef CTL_FILES_WRITES_H
 #define CTL_FILES_WRITES_H
 
-#include "tables/plan.h"
+#include "files/plan.h"
 #include "tables/records.h"
 
-/* Appends a step of a plan (tables/plan.h) to `*write`, which is NULL before the first step.
+/* Appends a step of a plan (plan.h) to `*write`, which is NULL before the first step.
  * `since_us` is the time of the step, or 0 for the present time. */
 void writes_add_step(json_t **write, const struct machine *machine, const struct record *record,
                      const struct plan_step *step, int64_t since_us);

@@ -8,7 +8,7 @@
 #define CTL_SEND_ROWS_H
 
 #include "send/row_id.h"
-#include "tables/plan.h"
+#include "files/plan.h"
 #include "tables/seen.h"
 
 #define MINUTE_US INT64_C(60000000)

@@ -13,7 +13,7 @@
 #define CTL_SEND_STORED_H
 
 #include "send/versions.h"
-#include "tables/plan.h"
+#include "files/plan.h"
 #include "tables/records.h"
 
 /* Returns an attribute of the row that `object`, an order or an event, does not have with the same

@@ -8,7 +8,7 @@
 #include "common/assert.h"
 #include "machine/translate.h"
 #include "machines/cache.h"
-#include "tables/plan.h"
+#include "files/plan.h"
 #include "tools/json.h"
 
 static void

@@ -1,5 +1,5 @@
-/* See tables/plan.h. Thread: main. */
-#include "tables/plan.h"
+/* See plan.h. Thread: main. */
+#include "files/plan.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 #include "common/attributes.h"
 #include "common/clock.h"
 #include "machine/outline.h"
-#include "search.h"
+#include "files/search.h"
 #include "tables/bounds.h"
 #include "tables/sizes.h"
 #include "tools/json.h"

@@ -1,12 +1,12 @@
 /*
  * search: the state of a search for a plan, and the machine's decisions about its steps. A plan is
- * a creation and the events that bring an imported order into its state (tables/plan.h). A step
+ * a creation and the events that bring an imported order into its state (plan.h). A step
  * *brings* an attribute if its request contains the attribute.
  *
  * Thread: main.
  */
-#ifndef TOOLS_FILES_SEARCH_H
-#define TOOLS_FILES_SEARCH_H
+#ifndef CTL_FILES_SEARCH_H
+#define CTL_FILES_SEARCH_H
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -17,7 +17,7 @@
 #include "common/attributes.h"
 #include "common/bytes.h"
 #include "machine/machine.h"
-#include "tables/plan.h"
+#include "files/plan.h"
 
 struct node; /* plan.c */
 

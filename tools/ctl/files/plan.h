@@ -13,8 +13,8 @@
  *
  * Thread: main.
  */
-#ifndef TOOLS_PLAN_H
-#define TOOLS_PLAN_H
+#ifndef CTL_FILES_PLAN_H
+#define CTL_FILES_PLAN_H
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -1,5 +1,5 @@
 /* See search.h. Thread: main. */
-#include "search.h"
+#include "files/search.h"
 
 #include "common/assert.h"
 #include "common/clock.h"

@@ -12,6 +12,7 @@
 #include "commands.h"
 #include "common/clock.h"
 #include "common/clock_guard.h"
+#include "common/level.h"
 #include "consumers/consumers.h"
 #include "tools/json.h"
 #include "tools/results.h"
@@ -79,6 +80,26 @@ add_differences(json_t *answers, struct status *status)
     buf_free(&clauses);
 }
 
+/* A new cluster has no epoch until its first command has also set its level. */
+static bool
+is_below_floor(const json_t *answer)
+{
+    return json_integer_at(answer, "level") < LEVEL_FLOOR && json_integer_at(answer, "epoch") != 0;
+}
+
+static void
+add_low_level(struct status *status)
+{
+    if (status->is_healthy) {
+        buf_clear(&status->health);
+    }
+    text_format(&status->health,
+                "%slevel too low: nodes of this release serve no clients below level %d; start a "
+                "majority with this release, or run `cluster upgrade` while all members run 0.9.0",
+                status->is_healthy ? "" : "; ", (int)LEVEL_FLOOR);
+    status->is_healthy = false;
+}
+
 /* Stopped consumers and paused timeouts do not make a cluster unhealthy, because the check after a
  * restore comes before they are started. */
 static void
@@ -95,6 +116,10 @@ describe_health(struct ctl *ctl, json_t *answers, struct status *status)
         status->is_healthy = false;
     }
     add_differences(answers, status);
+    if (is_below_floor(status->newest)) {
+        add_low_level(status);
+        return;
+    }
     if (json_object_get(status->newest, "closed") != NULL) {
         text_format(&status->health,
                     "; but the cluster is closed to clients, until `cluster open`");

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 
-#include "fuzz.h"
 #include "files/plan.h"
+#include "fuzz.h"
 #include "tables/records.h"
 #include "tools/input.h"
 

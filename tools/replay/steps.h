@@ -17,9 +17,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "files/plan.h"
 #include "quorder.h"
 #include "rows.h"
-#include "files/plan.h"
 
 enum { STEP_WHY_SIZE = 160, STEPS_OF_A_ROW_MAX = ROW_STEPS + 1 };
 

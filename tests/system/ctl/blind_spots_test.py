@@ -184,10 +184,9 @@ class Shipped(Files):
             self.assertNotIn("depends_on_date", done.stdout)
 
     def test_files(self):
-        """flows_test.py runs the flows of the superseded versions in cluster/machines."""
         paths = [path for path in ROOT.glob("cluster/**/*.yaml") if "\nmachine: " in path.read_text()]
         self.assertNotRegex(harness.ctl("machine", "check", *paths).stderr, WARNINGS)
-        folders = {path.parent for path in paths if not path.is_relative_to(ROOT / "cluster/machines")}
+        folders = {path.parent for path in paths}
         self.assertGreater(len(folders), 6)
         for folder in sorted(folders):
             with self.subTest(folder):

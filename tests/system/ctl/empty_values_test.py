@@ -1,4 +1,5 @@
-"""Goal: an empty shell variable neither swallows the next option nor selects another cluster.
+"""Goal: an empty shell variable neither swallows the next option nor selects another cluster, and no
+abbreviation selects an option.
 
 Method: each program gets the words that such a variable leaves. QUORDER_CLUSTER is invalid, so a tool that
 accepts them still exits before it connects.
@@ -35,19 +36,24 @@ class EmptyValues(unittest.TestCase):
             self.assertIn(ACCEPTED, self.usage_error(*tool, "--server-name=--help"))
 
     def test_every_spelling_counts(self) -> None:
-        for words in ("--reason", "--dry-run"), ("--rea", "--dry"), ("-e", "--dry-run"):
+        for words in ("--reason", "--dry-run"), ("-e", "--dry-run"):
             self.assertIn("'--dry-run' follows", self.usage_error(*FORGET, *words))
             self.assertIn("'--dry-run' follows", self.usage_error(CTL, *words, *FORGET[1:]))
         message = self.usage_error(*FORGET, "--reason", "--actor=private")
         self.assertIn("'--actor' follows", message)
         self.assertNotIn("private", message)
 
+    def test_an_abbreviation_fails_and_names_the_option(self) -> None:
+        for tool in TOOLS:
+            self.assertIn("did you mean '--endpoints'?", self.usage_error(*tool, "--endp", "a:1"))
+        self.assertIn("did you mean --output?", self.usage_error(*FORGET, "--out", "json"))
+
     def test_other_values_may_begin_with_dashes(self) -> None:
         for value in "", "-", "--", "-5", "--atomic", "--dry-run was fine":
             self.assertIn(ACCEPTED, self.usage_error(*FORGET, "--reason", value))
 
     def test_the_server_swallows_no_option(self) -> None:
-        for words in ("--cluster", "--look"), ("--config", "--loo"), ("--secret-file", "--look"):
+        for words in ("--cluster", "--look"), ("--config", "--look"), ("--secret-file", "--look"):
             self.assertIn("'--look' follows", self.usage_error(SERVER, "recover", "--data", "node", *words))
         self.assertIn("unexpected argument", self.usage_error(SERVER, "recover", "--data=--look", "extra"))
 

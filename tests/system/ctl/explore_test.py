@@ -16,9 +16,7 @@ import unittest
 import pytest
 
 import harness
-from harness import CTL, ROOT
-
-MACHINES = ROOT / "cluster" / "machines"
+from harness import CTL
 
 
 def machine(states, events, attributes="", name="m", more=""):
@@ -587,25 +585,13 @@ class Explore(unittest.TestCase):
     # -- The shipped definitions -------------------------------------------------------------------
 
     def test_a_meal_is_cancelled_on_its_way(self):
-        names = "meal@3", "charge@2", "trip@2", "guest@2", "provider@2", "notice"
-        row, _ = self.play(0, [], *((MACHINES / "meals" / f"{name}.yaml").read_text() for name in names))
+        names = "meal", "charge", "trip", "guest", "provider", "notice"
+        row, _ = self.play(0, [], *(harness.definition(f"meals/{name}").read_text() for name in names))
         self.assertNotIn({"machine": "meal", "event": "cancel", "from": ["ON_THE_WAY"]},
                          row["explorations"][0]["never_accepted"])
 
-    def test_rules_of_the_latest_versions_fail_for_the_earlier_ones(self):
-        def last_flow(path):
-            flow = path.read_text().partition("\nmachine:")[0].rpartition("\n#\n")[2]
-            return [line[3:] for line in flow.splitlines() if line.startswith("#> ") and "!!" not in line]
-
-        def without_flows(path):
-            return "machine:" + path.read_text().partition("\nmachine:")[2]
-
-        self.fails(last_flow(MACHINES / "order@4.yaml"), without_flows(MACHINES / "order@3.yaml"),
-                   reason="refund_cents")
-        meals = [without_flows(MACHINES / "meals" / f"{name}.yaml")
-                 for name in ("meal@2", "charge", "trip", "guest", "provider", "notice")]
-        self.fails(last_flow(MACHINES / "meals" / "meal@3.yaml"), *meals, reason="never m-1")
-        start = [line for line in last_flow(MACHINES / "meals" / "meal@3.yaml") if " -> " in line]
-        self.fails([*start, "m-1 accept {minutes: 20} -> COOKING", "explore 3000 m-1 p-1"], *meals,
-                   reason="m-1 is trapped")
-        self.fails(last_flow(MACHINES / "meals" / "provider@2.yaml"), *meals, reason="p-1 is trapped")
+    def test_rules_of_the_latest_order_fail_for_version_3(self):
+        flow = harness.definition("order").read_text().partition("\nmachine:")[0].rpartition("\n#\n")[2]
+        lines = [line[3:] for line in flow.splitlines() if line.startswith("#> ") and "!!" not in line]
+        old = "machine:" + harness.definition("order@3").read_text().partition("\nmachine:")[2]
+        self.fails(lines, old, reason="refund_cents")

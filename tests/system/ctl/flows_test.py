@@ -1,7 +1,7 @@
 """
 Goal: `quorderctl machine test` accepts correct flows, which are steps with expected results in the comments
 of a definition. For a wrong flow, it prints the line, the expected and the actual result.
-Method: test all definitions in cluster/machines, then small definitions with one wrong line in each
+Method: test all definitions in cluster/definitions, then small definitions with one wrong line in each
 flow. No node is needed.
 """
 
@@ -89,25 +89,11 @@ class Flows(unittest.TestCase):
         return done.stdout, done.stderr
 
     @pytest.mark.long
-    def test_machines_in_cluster(self):
-        machines = sorted(str(path) for path in (harness.ROOT / "cluster/machines").glob("*.yaml"))
-        out, err = self.play(0, "-o", "json", *machines)
-        self.assertEqual(err, "")
-        self.assertNotIn("depends_on_date", out)
-        for row in json.loads(out):
-            self.assertGreater(row["flows"], 0, row)
-        # Above, all files were tested together, so every flow used the latest version of its machine.
-        # Now each file of version 1 is tested alone, so that its flows use version 1.
-        for path in machines:
-            if "@" not in path:
-                self.play(0, path)
-
-    @pytest.mark.long
-    def test_systems_in_cluster(self):
+    def test_shipped_definitions(self):
         """Each folder has all definitions that its machines refer to."""
-        folders = [path for path in (harness.ROOT / "cluster/machines").iterdir() if path.is_dir()]
-        self.assertGreater(len(folders), 0)
-        for folder in folders:
+        folders = {path.parent for path in harness.ROOT.glob("cluster/definitions/**/*.yaml")}
+        self.assertGreater(len(folders), 1)
+        for folder in sorted(folders):
             files = sorted(map(str, folder.glob("*.yaml")))
             out, err = self.play(0, "-o", "json", *files)
             self.assertEqual(err, "")
@@ -119,17 +105,15 @@ class Flows(unittest.TestCase):
             self.assertEqual([line for line in checked.stderr.splitlines() if "access control" not in line],
                              [], "warnings")
 
-    def test_newest_versions_can_be_forgotten(self):
+    def test_shipped_definitions_can_be_forgotten(self):
         """Personal data is marked, and an order to which nothing unusual happens reaches a final state."""
-        newest = {}
-        for path in (harness.ROOT / "cluster/machines").rglob("*.yaml"):
-            machine = yaml.safe_load(path.read_text())
-            if machine["version"] > newest.get(machine["machine"], {}).get("version", 0):
-                newest[machine["machine"]] = machine
+        machines = [yaml.safe_load(path.read_text())
+                    for path in harness.ROOT.glob("cluster/definitions/**/*.yaml")]
         # Orders of `bench` never end, and the other two stand for a person and a company.
         endless = {"bench", "guest", "provider"}
         personal = re.compile("address|name|street|email|phone|location|received_by|cancel_reason")
-        for name, machine in newest.items():
+        for machine in machines:
+            name = machine["machine"]
             for attribute, body in machine["attributes"].items():
                 if personal.search(attribute) and body["type"] != "enum":
                     self.assertTrue(body.get("personal"), f"{name}: {attribute}")
@@ -146,17 +130,6 @@ class Flows(unittest.TestCase):
                 ends.update(state for sources, to in ways if to in ends for state in sources)
             if name not in endless:
                 self.assertEqual(ends, set(states), name)
-
-    def test_new_versions_accept_old_creations(self):
-        for path in (harness.ROOT / "cluster/machines").glob("*@2.yaml"):
-            new = yaml.safe_load(path.read_text())["attributes"]
-            old = yaml.safe_load(path.with_name(path.name.replace("@2", "")).read_text())["attributes"]
-            for name, body in new.items():
-                before = old.get(name, {})
-                added = {word for word, value in body.items() if before.get(word) != value}
-                self.assertLessEqual(added, {"indexed"} if before else
-                                     {"type", "values", "immutable", "indexed"}, f"{path}: {name}")
-            self.assertLessEqual(old.keys(), new.keys(), path)
 
     def test_examples_of_the_language(self):
         """The examples can refer to each other, so all of them are tested together."""

@@ -12,7 +12,6 @@ import shutil
 import harness
 from harness import BUILD, CTL
 
-MACHINES = harness.ROOT / "cluster" / "machines"
 LARGER_THAN_ANY_DISK = str(1 << 60)
 DEFINITION = """machine: walk
 version: 1
@@ -171,7 +170,7 @@ class People(harness.Test):
                          r"^\S+put-1.yaml:2:10: warning: version 3 of `tour` has no attribute `guide`.*\n$")
 
     def test_errors_name_the_mistake(self):
-        self.ctl("machine", "put", str(MACHINES / "order.yaml"), str(MACHINES / "payment.yaml"))
+        self.ctl("machine", "put", harness.definition("order@1"), harness.definition("payment"))
         order = ("order", "create", "m-1", "order", "-a", "customer_id=c")
         for status, words, sentence in (
                 (4, (*order, "-a", "total_cents:=5.5", "-a", "currency=EUR"),
@@ -204,7 +203,7 @@ class People(harness.Test):
 
     def test_pictures(self):
         status = 0 if shutil.which("dot") else 1
-        out, err = self.ctl("machine", "graph", str(MACHINES / "order.yaml"), "-o", "svg", status=status)
+        out, err = self.ctl("machine", "graph", harness.definition("order@1"), "-o", "svg", status=status)
         self.assertIn("</svg>" if status == 0 else "install the package graphviz", out + err)
         drawn, _ = self.ctl("machine", "graph", "walk", "--format", "mermaid")
         path = self.cluster.directory / "stroll.mmd"

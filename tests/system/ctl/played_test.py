@@ -1,5 +1,5 @@
 """
-Goal: the flows in cluster/machines have the same results in a real cluster as in `quorderctl machine test`.
+Goal: the flows in cluster/definitions have the same results in a real cluster as in `machine test`.
 A flow is a list of steps with expected results, in the comments of a definition.
 Method: run each flow on three new nodes with simulated wall clocks (tests/support/simulated_clock.c).
 The clocks advance only when the flow waits, from one timeout to the next. QO_MACHINES=DIRECTORY
@@ -20,7 +20,7 @@ from harness import BUILD, ROOT, Refused
 from harness.simulated_clock import Clock
 
 FLOW_STEPS = BUILD / "tests/support/flow_steps"
-MACHINES = pathlib.Path(os.environ.get("QO_MACHINES", ROOT / "cluster" / "machines"))
+MACHINES = pathlib.Path(os.environ.get("QO_MACHINES", ROOT / "cluster/definitions"))
 BEGIN_US = 1767225600_000000  # 2026-01-01, as in `machine test`.
 UNITS_US = {"ms": 10**3, "s": 10**6, "m": 60 * 10**6, "h": 3600 * 10**6, "d": 86400 * 10**6}
 
@@ -154,13 +154,11 @@ def only_prepares(steps):
 
 
 def flows():
-    """Yields a test class for each flow of each file. Older versions of a definition are only tested
-    with QO_SCALE=full, because the latest version has the same flows."""
-    definitions = {path: yaml.safe_load(path.read_text()) for path in MACHINES.glob("*.yaml")}
-    files = sorted(definitions, key=lambda path: (definitions[path]["version"], path))
-    latest = {definitions[path]["machine"]: path for path in files}
+    """Yields a test class for each flow of each file."""
+    files = sorted(MACHINES.glob("*.yaml"),
+                   key=lambda path: (yaml.safe_load(path.read_text())["version"], path))
     sources = [path.read_text() for path in files]
-    for path in files if harness.SCALE == "full" else latest.values():
+    for path in files:
         output = harness.run([FLOW_STEPS, path],
                              stdout=subprocess.PIPE, check=True).stdout
         steps = [json.loads(line) for line in output.splitlines()]

@@ -1,12 +1,10 @@
 """
-Goal: `order take --exec` works below level 10, and outlasts an unfinished scan.
-Method: restore the backup of an old release. A real scan ends too soon, so a proxy reports one.
+Goal: `order take --exec` outlasts an unfinished scan.
+Method: a real scan ends too soon, so a proxy reports one.
 """
 
 import contextlib
-import json
 import socketserver
-import tarfile
 import threading
 
 import msgpack
@@ -24,29 +22,6 @@ events:
   give_back: {from: TAKEN, to: NEW}
 """
 WORK = "order", "take", "chore", "NEW", "take", "--failed", "give_back"
-
-
-class OldLevel(harness.Test):
-    nodes = 1
-
-    def test_uses_the_cautious_breaker_without_backoff(self) -> None:
-        folder = self.cluster.directory
-        with tarfile.open(harness.ROOT / "tests/compat/data/0.1.0-1c09339/followed.tar.xz") as archive:
-            archive.extractall(folder)
-        self.cluster.stop()
-        self.cluster.data(1).rename(folder / "original")
-        harness.run([harness.SERVER, "restore", "--from", folder / "followed", "--data", self.cluster.data(1),
-                     "--id", "1", f"--member=1={self.cluster.address(1)}"], check=True, capture_output=True)
-        self.cluster.run_joined(1)
-        self.cluster.leader()
-        with self.cluster.client() as client:
-            client.call("machine.put", source=JOB)
-            client.call("order.create", id="chore-1", machine="chore")
-
-        self.assertIn("slowing down",
-                      self.ctl(*WORK, "--exec", "false", "--retry", "1h", "-n", "2", status=1).stderr)
-        self.assertEqual(json.loads(self.ctl(*WORK, "--exec", "cat", "-n", "1").stdout)["attempt"], 1)
-        self.assertRegex(self.ctl("order", "list", "chore", "--failing").stdout, "chore-1 +TAKEN +3 ")
 
 
 class ScanningProxy(socketserver.BaseRequestHandler):

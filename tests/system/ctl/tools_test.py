@@ -19,7 +19,6 @@ from harness import BUILD, CTL, SERVER
 
 BENCH = BUILD / "tools" / "bench" / "quorder-bench"
 REPLAY = BUILD / "tools" / "replay" / "quorder-replay"
-MACHINES = harness.ROOT / "cluster" / "machines"
 # The time in seconds within which a tool must finish. A tool that repeated its request until its time limit
 # would take at least 15 s.
 SOON = 12
@@ -169,13 +168,14 @@ class Tools(harness.Test):
 
     def test_machines(self):
         """The files can be given in any sequence: `machine put` stores lower versions first."""
-        paths = sorted(MACHINES.glob("*.yaml"), reverse=True)
+        names = "order", "order@3", "marketplace", "order@1", "order@2"
+        paths = [harness.definition(name) for name in names]
         out, _ = self.ctl("machine", "put", *map(str, paths), "-o", "json")
         self.assertEqual(len(json.loads(out)), len(paths))
         for path in paths:
             name, _, version = path.stem.partition("@")
             self.ctl("machine", "check", str(path), endpoints=["127.0.0.1:1"])
-            out, _ = self.ctl("machine", "get", name, "--machine-version", version or "1")
+            out, _ = self.ctl("machine", "get", name, *(["--machine-version", version] if version else []))
             self.assertEqual(out, path.read_text())
             out, _ = self.ctl("machine", "graph", str(path), endpoints=["127.0.0.1:1"])
             self.assertIn("digraph", out)
@@ -368,7 +368,7 @@ class Tools(harness.Test):
         self.assertIn("--machine-version", out)
         out, err = self.ctl("order", "create", "r-2", "toggle")
         self.assertEqual((out + err).count("request id"), 1)
-        self.ctl("machine", "put", str(MACHINES / "order.yaml"))
+        self.ctl("machine", "put", harness.definition("order@1"))
         _, err = self.ctl("order", "create", "r-3", "order", "-a", "customer_id=c", "-a",
                           "total_cents=1", "-a", "currency=EUR", status=4)
         self.assertIn("total_cents:=JSON", err)

@@ -8,7 +8,7 @@ import json
 import time
 
 import harness
-from system.files.send_test import BILL, PAY, Bills
+from system.files.send_test import BILL, Bills
 
 IDS = "--event pay --request-id-column Tx"
 ROWS = "id,cents,Tx "
@@ -161,8 +161,8 @@ class HiddenIds(NewBills):
         for order in "bcd":
             self.check_hidden(order, "was imported")
 
-    def test_events_of_run(self) -> None:
-        self.send("id,cents @a,5", PAY, moved=1)
+    def test_events_of_files_without_ids(self) -> None:
+        self.send("id,state,cents @a,PART,5", moved=1)
         self.send(ROWS + "@a,1,r-1", IDS.replace("pay", "refund"), moved=1)
         self.check_hidden("a", "without such an id")
 

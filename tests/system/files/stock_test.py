@@ -25,7 +25,7 @@ resources: {stock: goods, tray: tray}
 states: {OPEN: {holds: [stock, tray]}, DONE: {final: true}}
 events: {ship: {from: OPEN, to: DONE, spends: [stock]}}
 """
-STOCK = (harness.ROOT / "cluster/machines/stock.yaml").read_text()
+STOCK = harness.definition("stock").read_text()
 TRIP = """
 machine: trip
 version: 1

@@ -176,7 +176,7 @@ imports_pictures_of_shipped_machines(void **state)
         char path[64];
         struct buf drawn = {0}, again = {0}, definition = {0};
         struct machine_error error;
-        (void)snprintf(path, sizeof path, "cluster/machines/%s.yaml", names[i]);
+        (void)snprintf(path, sizeof path, "cluster/definitions/%s.yaml", names[i]);
         struct machine *machine = open_file(path);
         picture_mermaid(machine, &drawn);
         assert_true(diagram_import(buf_bytes(&drawn), machine_name(machine), &definition, &error));

@@ -22,8 +22,7 @@
 #define LOW(id, state)                                                                             \
     "{\"id\":" #id ",\"role\":\"voter\",\"state\":\"" #state "\",\"disk\":4,\"disk_reserve\":5}"
 #define ROOMY "{\"id\":1,\"role\":\"voter\",\"state\":\"leader\",\"disk\":5,\"disk_reserve\":5}"
-#define BEHIND(version)                                                                            \
-    ",{\"id\":3,\"role\":\"voter\",\"state\":\"needs_rebuild\",\"version\":" version "}"
+#define BEHIND ",{\"id\":3,\"role\":\"voter\",\"state\":\"needs_rebuild\"}"
 #define SPARE(id) "," ROW(id, spare, unreachable, null)
 #define DEAD_STANDBY "," ROW(4, standby, unreachable, null)
 
@@ -45,12 +44,9 @@ the_summary_describes_the_members(void **state)
         {LEADER FOLLOWER CUT_OFF, "a:1",
          "degraded: member 3 responds, but is cut off from the leader; "
          "if one more voter fails, writes stop"},
-        {LEADER FOLLOWER BEHIND("\"0.1.0\""), "a:1",
+        {LEADER FOLLOWER BEHIND, "a:1",
          "degraded: member 3 is too far behind and is fetching a snapshot; "
          "if one more voter fails, writes stop"},
-        {LEADER FOLLOWER BEHIND("null"), "a:1",
-         "degraded: member 3 is too far behind, and its release cannot fetch a snapshot: "
-         "upgrade it; if one more voter fails, writes stop"},
         {LEADER FOLLOWER THIRD DEAD_STANDBY, "a:1",
          "degraded: member 4 does not respond; the cluster tolerates one more failure"},
         {LOW(1, leader), "a:1", "low disk space: writes are rejected; free up space on member 1"},
@@ -82,19 +78,18 @@ the_summary_describes_the_members(void **state)
 }
 
 static json_t *
-answer_of(int id, int index, const char *digest, int third_differs_at)
+answer_of(int id, int other, int differs_at)
 {
-    return json_pack("{ss si si s{si ss} s[{si} {si} {si si}]}", "cluster_id", "c", "epoch", 1,
-                     "node_id", id, "digest", "index", index, "value", digest, "members", "id", 1,
-                     "id", 2, "id", 3, "differs_at", third_differs_at);
+    return json_pack("{si s[{si} {si si}]}", "node_id", id, "members", "id", id, "id", other,
+                     "differs_at", differs_at);
 }
 
 static void
 different_states_are_named_once(void **state)
 {
     struct buf text = {0};
-    json_t *answers = json_pack("[ooo]", answer_of(1, 9, "aa", 0), answer_of(2, 9, "bb", 5),
-                                answer_of(3, 8, "cc", 0));
+    json_t *answers = json_pack("[oooo]", answer_of(1, 2, 9), answer_of(2, 1, 9),
+                                answer_of(3, 2, 5), answer_of(3, 1, 0));
     (void)state;
     health_describe_differences(answers, &text);
     buf_put_u8(&text, 0);

@@ -150,8 +150,7 @@ a_token_is_not_taken_for_a_file(void **state)
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         char tool[] = "tool", value[] = "secret";
         char *argv[] = {tool, words[i], value, NULL};
-        struct options options = {
-            .program = "tool", .specs = specs, .specs_count = 1, .abbreviations = "token-[file]"};
+        struct options options = {.program = "tool", .specs = specs, .specs_count = 1};
         optind = 0; /* getopt_long() begins again. */
         assert_int_equal(options_next(&options, 3, argv), OPTIONS_WRONG);
     }

@@ -80,7 +80,7 @@ expect_readable(const char *name, const struct machine *machine, bool down, bool
 static void
 pictures_of_shipped_machines_are_readable(void **state)
 {
-    DIR *directory = opendir(QO_SOURCE_DIR "/cluster/machines");
+    DIR *directory = opendir(QO_SOURCE_DIR "/cluster/definitions");
     uint32_t count = 0;
     (void)state;
     assert_non_null(directory);
@@ -91,7 +91,7 @@ pictures_of_shipped_machines_are_readable(void **state)
         if (strstr(entry->d_name, ".yaml") == NULL) {
             continue;
         }
-        (void)snprintf(path, sizeof path, QO_SOURCE_DIR "/cluster/machines/%s", entry->d_name);
+        (void)snprintf(path, sizeof path, QO_SOURCE_DIR "/cluster/definitions/%s", entry->d_name);
         FILE *file = fopen(path, "re");
         assert_non_null(file);
         source.size = fread(buf_reserve(&source, QO_DEFINITION_SOURCE_MAX), 1,

@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "common/bytes.h"
-#include "support/test.h"
 #include "files/plan.h"
+#include "support/test.h"
 
 static const char shop[] = "machine: shop\n"
                            "version: 1\n"

@@ -28,7 +28,7 @@ open_marketplace(void **state)
 {
     (void)state;
     char source[16384];
-    FILE *file = fopen(QO_SOURCE_DIR "/cluster/machines/marketplace.yaml", "re");
+    FILE *file = fopen(QO_SOURCE_DIR "/cluster/definitions/marketplace.yaml", "re");
     assert_non_null(file);
     size_t size = fread(source, 1, sizeof source, file);
     fclose(file);

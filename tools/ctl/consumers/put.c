@@ -476,8 +476,8 @@ replace_stored(struct ctl *ctl, struct qo_request *request)
     enum put_outcome outcome = PUT_UNCHANGED;
     struct qo_result *result = fetch_stored(ctl, &stored);
     /* A new consumer gets a new secret anyway. */
-    bool rotates = ctl->given[KEY_NEW_SECRET] && result != NULL &&
-                   qo_result_code(result) != QO_CODE_NOT_FOUND;
+    bool rotates =
+        ctl->given[KEY_NEW_SECRET] && result != NULL && qo_result_code(result) != QO_CODE_NOT_FOUND;
     int status = result == NULL || rotates ? ctl_check_result(ctl, result) : EXIT_OK;
     if (status != EXIT_OK) {
         qo_result_free(result);

@@ -16,8 +16,8 @@
 #include "common/arena.h"
 #include "common/attributes.h"
 #include "common/bytes.h"
-#include "machine/machine.h"
 #include "files/plan.h"
+#include "machine/machine.h"
 
 struct node; /* plan.c */
 

@@ -274,8 +274,7 @@ print_result(const struct ctl *ctl, const struct test *test)
         lines += file->played.lines;
         json_add(rows, json_of_file(file));
         if (ctl->format == FORMAT_TABLE) {
-            report_searches(file->path, file->played.explorations,
-                            ctl->given[KEY_SHOW_TRIED]);
+            report_searches(file->path, file->played.explorations, ctl->given[KEY_SHOW_TRIED]);
         }
     }
     ctl_print_rows(ctl, rows, columns, sizeof columns / sizeof columns[0]);

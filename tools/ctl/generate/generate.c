@@ -138,7 +138,7 @@ generate_files(const struct ctl *ctl, const struct language *language,
     report_missing_versions(&writer);
     language->write(&writer);
     bool is_done = ctl->given[KEY_CHECK] ? folder_check(&writer, ctl->out, rows)
-                                                      : folder_update(&writer, ctl->out, rows);
+                                         : folder_update(&writer, ctl->out, rows);
     if (json_array_size(rows) > 0) {
         ctl_print_rows(ctl, rows, columns, sizeof columns / sizeof columns[0]);
     }

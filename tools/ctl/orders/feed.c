@@ -338,6 +338,5 @@ int
 run_feed_tail(struct ctl *ctl)
 {
     struct tail tail = {.ctl = ctl, .status = STATUS_RUNNING};
-    return ctl->given[KEY_NO_FOLLOW] ? feed_scan(ctl, print_scanned, &tail)
-                                                  : follow_feed(&tail);
+    return ctl->given[KEY_NO_FOLLOW] ? feed_scan(ctl, print_scanned, &tail) : follow_feed(&tail);
 }

@@ -202,8 +202,7 @@ print_groups(struct search *search)
 {
     struct ctl *ctl = search->ctl;
     struct tally tally = {0};
-    uint64_t examined_max = ctl->given[KEY_ALL] ? UINT64_MAX : EXAMINED_MAX,
-             examined = 0;
+    uint64_t examined_max = ctl->given[KEY_ALL] ? UINT64_MAX : EXAMINED_MAX, examined = 0;
     int64_t progress_us = 0;
     int status = EXIT_OK;
     while (status == EXIT_OK && !json_is_null(search->cursor) && examined < examined_max) {
@@ -300,8 +299,7 @@ search_print(struct filters *filters, enum search_output output)
                             .latest = catalog_latest(&catalog, bytes_text(ctl->arguments[0])),
                             .only_failing = ctl->given[KEY_FAILING],
                             .states = json_object()};
-    search.shows_event =
-        !search.only_failing || ctl->given[KEY_WHY] || ctl->last_reason != NULL;
+    search.shows_event = !search.only_failing || ctl->given[KEY_WHY] || ctl->last_reason != NULL;
     int status = is_open ? check_names(ctl, search.latest) : catalog_report_failure(&catalog);
     if (status == EXIT_OK && (search.only_failing || output == SEARCH_GROUPS)) {
         select_states(&search);

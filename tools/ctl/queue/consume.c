@@ -362,8 +362,8 @@ static bool
 continues(const struct consuming *consuming)
 {
     const struct ctl *ctl = consuming->ctl;
-    bool has_waited = ctl->given[KEY_WAIT] && consuming->idle_ms >= ctl->wait_ms &&
-                      consuming->idle_ms > 0;
+    bool has_waited =
+        ctl->given[KEY_WAIT] && consuming->idle_ms >= ctl->wait_ms && consuming->idle_ms > 0;
     return !signals_arrived() && !has_waited && (ctl->limit == 0 || consuming->count < ctl->limit);
 }
 

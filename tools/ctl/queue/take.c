@@ -293,7 +293,8 @@ run_worker(struct ctl *ctl, struct taker *taker)
 int
 run_order_take(struct ctl *ctl)
 {
-    bool has_worker_option = ctl->given[KEY_DONE] || ctl->given[KEY_FAILED] || ctl->given[KEY_HEARTBEAT] || ctl->given[KEY_RETRY];
+    bool has_worker_option = ctl->given[KEY_DONE] || ctl->given[KEY_FAILED] ||
+                             ctl->given[KEY_HEARTBEAT] || ctl->given[KEY_RETRY];
     if (ctl->exec == NULL && has_worker_option) {
         fprintf(stderr, "quorderctl: --done, --failed, --heartbeat and --retry require --exec.\n");
         return EXIT_USAGE;

@@ -7,8 +7,8 @@
 #ifndef CTL_SEND_ROWS_H
 #define CTL_SEND_ROWS_H
 
-#include "send/row_id.h"
 #include "files/plan.h"
+#include "send/row_id.h"
 #include "tables/seen.h"
 
 #define MINUTE_US INT64_C(60000000)

@@ -12,8 +12,8 @@
 #ifndef CTL_SEND_STORED_H
 #define CTL_SEND_STORED_H
 
-#include "send/versions.h"
 #include "files/plan.h"
+#include "send/versions.h"
 #include "tables/records.h"
 
 /* Returns an attribute of the row that `object`, an order or an event, does not have with the same

@@ -6,9 +6,9 @@
 #include "calls.h"
 #include "cli/failures.h"
 #include "common/assert.h"
+#include "files/plan.h"
 #include "machine/translate.h"
 #include "machines/cache.h"
-#include "files/plan.h"
 #include "tools/json.h"
 
 static void

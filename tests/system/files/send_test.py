@@ -291,7 +291,7 @@ class Undone(Bills):
 
 
 class OldRuns(Bills):
-    """The request ids are those that 0.9.0 has given these rows with `--run march` or `--run april`."""
+    """The request ids are those that 0.9.0 has given these rows in the runs `march`, `april` and `may`."""
 
     nodes = 1
 
@@ -299,10 +299,10 @@ class OldRuns(Bills):
         self.event("pay", attributes={"cents": cents}, request_id=request_id)
 
     def test_dated(self) -> None:
-        self.book(5, "ID1")
+        self.book(5, "send-de524803f51f-62d0957210000-fff55ac5-1")
         self.undo()
-        self.book(5, "ID2")
-        self.book(7, "ID3")
+        self.book(5, "send-549e637c193d-62d0957210000-fff55ac5-1")
+        self.book(7, "send-b952e7fe06d6-62d0957210000-fff55ac5-1")
         self.event("remind")
         rows = DATED + "@a,PART,5,2025-02-01 @a,PART,7,2025-02-01 "
         self.send(rows)
@@ -311,14 +311,14 @@ class OldRuns(Bills):
         self.assertEqual(self.paid(), 19)
 
     def test_undated(self) -> None:
-        self.book(5, "ID4")
+        self.book(5, "send-de524803f51f-0-3fdfbd48-1")
         self.send("id,state,cents @a,PART,5")
         self.event("remind")
         self.assertIn("seems to duplicate", self.send("id,state,cents @a,PART,5", refused=1))
         self.assertEqual(self.paid(), 5)
 
     def test_refused(self) -> None:
-        rows = "id,state,cents,refused_request_id @a,PART,5,ID5"
+        rows = "id,state,cents,refused_request_id @a,PART,5,send-de524803f51f-0-337546d3-1+0"
         for _ in range(2):
             self.assertIn("refused with --run", self.send(rows, refused=1))
             rows = self.file.read_text()

@@ -98,7 +98,7 @@ a_shell_can_run_the_repeated_command(void **state)
     assert_string_equal(read, "[quorderctl][--request-id][r-1][order][create][o 1][it's][-a]"
                               "[x:={\"a\":\"$HOME\"}][--][][*][a\\b]");
     buf_clear(&out);
-    ctl.given = OWN(KEY_REQUEST_ID);
+    ctl.given[KEY_REQUEST_ID] = true;
     repeat_put_command(&ctl, "r-1", &out);
     split_by_shell(buf_bytes(&out), read, sizeof read);
     assert_string_equal(read, "[quorderctl][order][create][o 1][it's][-a]"

@@ -7,6 +7,7 @@ a missing name, a parameter that was removed, moved, or got another default, a n
 import inspect
 import json
 import sys
+import typing
 
 import quorder
 
@@ -15,7 +16,8 @@ def described():
     found = {}
     for name in quorder.__all__:
         thing = getattr(quorder, name)
-        one = found[name] = {"bases": [base.__name__ for base in thing.__mro__[1:] if base is not object],
+        one = found[name] = {"bases": [base.__name__ for base in thing.__mro__[1:]
+                                       if base not in (object, typing.Generic)],
                              "methods": {}, "fields": []}
         for base in thing.__mro__:
             one["fields"] += [key for key in getattr(base, "__annotations__", {}) if base.__module__ != "typing"

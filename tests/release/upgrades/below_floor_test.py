@@ -26,6 +26,7 @@ class BelowFloor(updates.Updates):
     @classmethod
     def make_cluster(cls, *words):
         cluster = super().make_cluster(*words, options=("--secret",))
+        name = cluster.status(1)["cluster_id"]
         cluster.stop()
         with tarfile.open(BACKUP) as archive:
             archive.extractall(cluster.directory / "backup", filter="data")
@@ -33,7 +34,8 @@ class BelowFloor(updates.Updates):
         for n in cluster.all():
             shutil.rmtree(cluster.data(n))
             harness.output([LAST_BUILD / "src/server/quorderd", "restore", "--data", cluster.data(n), "--id",
-                            str(n), *members, "--from", cluster.directory / "backup/followed"])
+                            str(n), *members, "--cluster", name, "--from",
+                            cluster.directory / "backup/followed"])
         cluster.start()
         return cluster
 

@@ -1,4 +1,4 @@
-# Has a queue, indexed attributes, bounds and a warning.
+# Has a queue, indexed attributes, bounds and a warning: `remark` should be personal.
 machine: kit.meal
 version: 1
 initial: ORDERED
@@ -9,6 +9,8 @@ attributes:
   code:     {type: string, unique: true}
   cook:     {type: string}
   guests:   {type: list}
+  diet:     {type: string, personal: true}
+  remark:   {type: string}
 
 states:
   ORDERED: {}
@@ -16,7 +18,7 @@ states:
   SERVED:  {final: true}
 
 events:
-  cook:      {from: ORDERED, to: COOKING, accepts: [cook], roles: [cook]}
+  cook:      {from: ORDERED, to: COOKING, accepts: [cook]}
   seat:      {from: ORDERED, accepts: [table, code, guests]}
   serve:     {from: COOKING, to: SERVED, then: [{order: guests, event: serve}]}
-  give_back: {from: COOKING, to: ORDERED}
+  give_back: {from: COOKING, to: ORDERED, set: {remark: diet}}

@@ -21,7 +21,7 @@ target_sources(qo_tools_results PUBLIC
     FILE_SET HEADERS BASE_DIRS include
     FILES include/tools/notice.h include/tools/older.h include/tools/pending.h
           include/tools/results.h include/tools/target.h)
-target_link_libraries(qo_tools_results PUBLIC qo_client qo_tools PRIVATE qo_flags)
+target_link_libraries(qo_tools_results PUBLIC qo_client qo_tools PRIVATE qo_machine qo_flags)
 target_compile_definitions(qo_tools_results PRIVATE QO_TOOLS_VERSION="${PROJECT_VERSION}")
 
 add_library(qo_tools_pictures STATIC

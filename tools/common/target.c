@@ -5,7 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/assert.h"
 #include "common/limits.h"
+#include "machine/machine.h"
 #include "tools/input.h"
 #include "tools/options.h"
 
@@ -59,8 +61,38 @@ target_identify(const char *program, const struct endpoints *endpoints)
     return !is_wrong;
 }
 
+/* Version 0 means the latest one. */
+static enum qo_code
+get_machine(struct qo_client *client, const char *name, uint32_t version)
+{
+    struct qo_result *result = qo_call(client, &(struct qo_request){.method = QO_METHOD_MACHINE_GET,
+                                                                    .machine = name,
+                                                                    .machine_version = version});
+    enum qo_code code = qo_result_code(result);
+    qo_result_free(result);
+    return code;
+}
+
+/* Reports whether the cluster has the machine of a valid definition, but not in that version. */
+static bool
+has_only_other_versions(struct qo_client *client, struct bytes source)
+{
+    struct buf compiled = {0};
+    struct machine_error error;
+    enum qo_error outcome = machine_compile(source, &compiled, &error);
+    QO_ASSERT(outcome == QO_OK);
+    struct machine *machine = machine_open(buf_bytes(&compiled));
+    char name[QO_NAME_MAX + 1];
+    (void)snprintf(name, sizeof name, "%.*s", BYTES_FORMAT(machine_name(machine)));
+    uint32_t version = machine_version(machine);
+    machine_close(machine);
+    buf_free(&compiled);
+    return get_machine(client, name, version) == QO_CODE_NOT_FOUND &&
+           get_machine(client, name, 0) == QO_CODE_OK;
+}
+
 static int
-put_machine(const char *program, struct qo_client *client, struct bytes source)
+put_machine(const char *program, struct qo_client *client, struct bytes source, bool is_builtin)
 {
     struct qo_request request = {.method = QO_METHOD_MACHINE_PUT,
                                  .deadline_ms = PUT_TIMEOUT_MS,
@@ -68,6 +100,10 @@ put_machine(const char *program, struct qo_client *client, struct bytes source)
                                  .source_size = source.size};
     struct qo_result *result = qo_call(client, &request);
     enum qo_code code = qo_result_code(result);
+    if (is_builtin && code == QO_CODE_INVALID_MACHINE && has_only_other_versions(client, source)) {
+        qo_result_free(result);
+        return EXIT_OK;
+    }
     if (qo_result_outcome(result) != QO_OUTCOME_OK) {
         fprintf(stderr, "%s: %s%s: %s\n", program,
                 code == QO_CODE_WRONG_CLUSTER ? "" : "the cluster rejected the machine: ",
@@ -84,7 +120,7 @@ put_machine(const char *program, struct qo_client *client, struct bytes source)
 
 struct qo_client *
 target_open(const char *program, const struct endpoints *endpoints, uint32_t deadline_ms,
-            struct bytes source, int *status_out)
+            struct bytes source, bool is_builtin, int *status_out)
 {
     char listed[ENDPOINTS_MAX * ENDPOINT_SIZE];
     /* Fails quickly if no node is reachable. libquorder would keep trying until the deadline. */
@@ -108,7 +144,7 @@ target_open(const char *program, const struct endpoints *endpoints, uint32_t dea
         *status_out = EXIT_ERROR;
         return NULL;
     }
-    *status_out = put_machine(program, client, source);
+    *status_out = put_machine(program, client, source, is_builtin);
     if (*status_out != EXIT_OK) {
         qo_client_close(client);
         client = NULL;

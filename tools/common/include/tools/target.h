@@ -23,8 +23,12 @@ bool target_source(const char *path, struct bytes builtin, struct buf *out);
 bool target_identify(const char *program, const struct endpoints *endpoints);
 
 /* Connects to the cluster and sends it the definition `source`. Returns a client. After an error,
- * prints a message, sets the exit status and returns NULL. */
+ * prints a message, sets the exit status and returns NULL.
+ *
+ * Versions must be consecutive, so a cluster with other versions of the machine may reject
+ * `source`. If `is_builtin`, that is no error: the orders then get the cluster's latest version. */
 struct qo_client *target_open(const char *program, const struct endpoints *endpoints,
-                              uint32_t deadline_ms, struct bytes source, int *status_out);
+                              uint32_t deadline_ms, struct bytes source, bool is_builtin,
+                              int *status_out);
 
 #endif

@@ -9,7 +9,7 @@ const { types } = require('./system.js');
 
 // With `useBigInt64` the encoder writes a number beyond 32 bits as a float, so toWire() makes it a BigInt.
 const encoder = new Encoder({ useBigInt64: true });
-const LONE_SURROGATE = /\p{Surrogate}/u; // Half a character; UTF-8 would silently replace it.
+// UTF-8 would silently replace a lone surrogate.
 const HALF_CHARACTER = 'half of a character; cut strings between characters, or use toWellFormed()';
 const CONVERT = 'convert it to a string, a number, an array or a plain object';
 
@@ -40,7 +40,7 @@ function toWire(value, field, depth) {
     case 'boolean':
       return value;
     case 'string':
-      return LONE_SURROGATE.test(value) ? rejectValue(field, `has ${HALF_CHARACTER}`) : value;
+      return value.isWellFormed() ? value : rejectValue(field, `has ${HALF_CHARACTER}`);
     case 'number':
       if (!Number.isFinite(value)) rejectValue(field, 'must be a finite number');
       return Number.isSafeInteger(value) && Math.abs(value) > 0x7fffffff ? BigInt(value) : value;
@@ -96,7 +96,7 @@ function objectToWire(value, field, depth) {
   const made = {};
   for (const [key, item] of Object.entries(value)) {
     if (item === undefined) continue;
-    if (LONE_SURROGATE.test(key)) rejectValue(field, `has a key with ${HALF_CHARACTER}`);
+    if (!key.isWellFormed()) rejectValue(field, `has a key with ${HALF_CHARACTER}`);
     setOwn(made, key, toWire(item, field ? `${field}.${key}` : key, depth));
   }
   return made;
@@ -149,58 +149,65 @@ function encodeNotification(method, params) {
   return encoder.encode([2, method, [params]]);
 }
 
-// Works around a bug of the decoder: it drops a leading U+FEFF from strings of more than 200 bytes. So this
-// file decodes long keys (keyDecoder) and all other strings (decodeStrings()) itself.
-const LONG_KEY_BYTES = 200;
+// The library's decoder changes or rejects valid data: it drops a leading U+FEFF from long strings, and throws
+// at keys such as `__proto__` and `constructor`. For such a message, rawDecoder hides all strings from the
+// library: values stay bytes, and keys get a prefix. That is slower, but needs no list of the rejected keys.
+const BYTE_ORDER_MARK = Buffer.from('\uFEFF');
+const KEY_PREFIX = '.';
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
-
-// The decoder rejects the key `__proto__`, but an attribute may have this name. So the key is replaced by a
-// placeholder until fromWire() creates the object. The placeholder cannot collide with a real key, because no
-// string of the protocol contains U+0000.
-const PROTO = '\0__proto__';
-const keyDecoder = {
-  canBeCached: (/** @type {number} */ size) => size === '__proto__'.length || size > LONG_KEY_BYTES,
-  decode(/** @type {Uint8Array} */ bytes, /** @type {number} */ at, /** @type {number} */ size) {
-    const key = utf8.decode(bytes.subarray(at, at + size));
-    return key === '__proto__' ? PROTO : key;
+const decoder = new Decoder({ useBigInt64: true });
+const rawDecoder = new Decoder({
+  useBigInt64: true,
+  rawStrings: true,
+  keyDecoder: {
+    canBeCached: () => true,
+    decode: (bytes, at, size) => KEY_PREFIX + utf8.decode(bytes.subarray(at, at + size)),
   },
-};
+});
 
 /**
- * Decodes the raw strings of a message. Modifies its maps.
+ * Restores the strings and keys in the output of rawDecoder.
  * @param {any} value
- * @returns {unknown}
+ * @returns {any}
  */
-function decodeStrings(value) {
+function restoreStrings(value) {
   if (value === null || typeof value !== 'object') return value;
   if (isBytes(value)) return utf8.decode(value);
-  if (Array.isArray(value)) return value.map(decodeStrings);
-  for (const key of Object.keys(value)) value[key] = decodeStrings(value[key]);
-  return value;
+  if (Array.isArray(value)) return value.map(restoreStrings);
+  return Object.fromEntries(
+    Object.entries(value).map(([key, item]) => [key.slice(KEY_PREFIX.length), restoreStrings(item)]),
+  );
 }
 
-const plainDecoder = new Decoder({ useBigInt64: true });
-const rawDecoder = new Decoder({ useBigInt64: true, rawStrings: true, keyDecoder });
-// Both workarounds are slow, so they apply only to a message that has one of these.
-const NEEDS_WORKAROUND = /\xef\xbb\xbf|__proto__/;
+/** @param {Buffer} encoded */
+function decodeRaw(encoded) {
+  const raw = /** @type {any} */ (rawDecoder.decode(encoded));
+  // Strings and binary values now look alike. Only the key `bytes` of a result can be binary.
+  const bytes = raw?.[3]?.[`${KEY_PREFIX}bytes`];
+  const message = restoreStrings(raw);
+  if (isBytes(bytes)) message[3].bytes = bytes;
+  return message;
+}
 
 /**
  * @param {Buffer} encoded one complete message
  * @returns {unknown}
  */
 function decodeMessage(encoded) {
-  const isRaw = NEEDS_WORKAROUND.test(encoded.toString('latin1'));
-  const message = (isRaw ? rawDecoder : plainDecoder).decode(encoded);
-  // rawDecoder returns strings and binary values alike. Only the key `bytes` of a result can be binary.
-  const result = /** @type {any} */ (message)?.[3];
-  const bytes = isBytes(result?.bytes) ? Buffer.from(result.bytes) : undefined;
-  if (bytes) delete result.bytes;
-  const decoded = isRaw ? decodeStrings(message) : message;
-  if (bytes) result.bytes = bytes;
-  return decoded;
+  let message;
+  try {
+    message = encoded.includes(BYTE_ORDER_MARK) ? decodeRaw(encoded) : decoder.decode(encoded);
+  } catch {
+    message = decodeRaw(encoded); // Throws again if the message is invalid.
+  }
+  const result = message?.[3];
+  if (isBytes(result?.bytes)) result.bytes = Buffer.from(result.bytes); // A copy, not a view of the input.
+  return message;
 }
 
-const KEYS_WITH_NAMES = new Set(['attributes', 'chosen', 'headers', 'limits', 'match', 'store', 'states']);
+const KEYS_WITH_NAMES = new Set([
+  'after', 'attributes', 'before', 'chosen', 'headers', 'limits', 'match', 'reasons', 'states', 'store',
+]);
 
 /**
  * Returns down to which depth the keys inside the value are data, such as the names of attributes, and must
@@ -228,8 +235,8 @@ function toCamelCase(key) {
 
 /**
  * Converts a decoded value for the application: a BigInt becomes a number if that loses no precision, and the
- * protocol's keys become camelCase.
- * @param {unknown} value
+ * protocol's keys become camelCase. Maps of names can be large, so they are converted in place.
+ * @param {any} value
  * @param {number} [named] the depth down to which keys are not converted: see depthOfNames()
  * @returns {any}
  */
@@ -240,13 +247,17 @@ function fromWire(value, named = 0) {
   }
   if (value === null || typeof value !== 'object' || isBytes(value)) return value;
   if (Array.isArray(value)) return value.map((item) => fromWire(item, named));
+  if (named > 0) {
+    for (const key of Object.keys(value)) {
+      const item = value[key];
+      if (typeof item === 'object' || typeof item === 'bigint') value[key] = fromWire(item, named - 1);
+    }
+    return value;
+  }
   /** @type {Record<string, unknown>} */
   const made = {};
   for (const key of Object.keys(value)) {
-    const item = /** @type {Record<string, unknown>} */ (value)[key];
-    const its = fromWire(item, named > 0 ? named - 1 : depthOfNames(key, item));
-    if (named > 0) setOwn(made, key === PROTO ? '__proto__' : key, its);
-    else made[camelCase.get(key) ?? toCamelCase(key)] = its;
+    made[camelCase.get(key) ?? toCamelCase(key)] = fromWire(value[key], depthOfNames(key, value[key]));
   }
   return made;
 }

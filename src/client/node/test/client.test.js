@@ -50,8 +50,8 @@ test('values are returned as they were sent', async () => {
 });
 
 test('a leading U+FEFF is part of a string', async () => {
-  // The decoder has separate paths for short strings, for long ones, and for keys as long as `__proto__`.
-  const strings = [0, 6, 300].map((length) => `\uFEFF${'x'.repeat(length)}`);
+  // The library's decoder has separate paths for cached keys, short strings and long ones.
+  const strings = [0, 20, 300].map((length) => `\uFEFF${'x'.repeat(length)}`);
   const attributes = { many: strings, extra: Object.fromEntries(strings.map((one) => [one, one])) };
   const id = await order();
   await q.send(id, 'go', attributes);

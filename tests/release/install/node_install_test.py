@@ -39,7 +39,7 @@ class Installation:
     """Tests for the npm that `programs()` provides."""
 
     nodes = 1
-    machines = ((ROOT / "cluster/machines/order.yaml").read_text(),)
+    machines = ((ROOT / "cluster/definitions/order.yaml").read_text(),)
 
     @classmethod
     def install_npm(cls, version):

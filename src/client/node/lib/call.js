@@ -5,7 +5,7 @@
 
 const { onAbort } = require('./abort.js');
 const errors = require('./errors.js');
-const { adviseUpgrade, errorOf, explain } = require('./explain.js');
+const { errorOf, explain } = require('./explain.js');
 const { backoff, copyTimeout, isScanning, judge, judgeAll, liveUntil } = require('./judge.js');
 const { EMPTY_FILE, REDIRECTS, RETRY, RETRY_AFTER } = require('./limits.js');
 const { clearTimeout, monotonic, setImmediate, setTimeout } = require('./system.js');
@@ -211,7 +211,7 @@ class Call {
       return 'again';
     }
     if (!error) return result.results ? this.#judgeBatch(fromWire(result.results)) : 'done';
-    const last = adviseUpgrade(explain(errorOf(fromWire(error)), this.params), this.method);
+    const last = explain(errorOf(fromWire(error)), this.params);
     this.#last = Object.assign(last, { node: node.address });
     if (last.applied === null) this.doubt();
     if (last instanceof errors.PositionLost && !this.cluster.knowsEpoch()) return 'again';

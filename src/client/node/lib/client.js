@@ -348,19 +348,9 @@ class Client {
 
   // -- Personal data and retention -------------------------------------------------------------------
 
-  /**
-   * @param {object} params
-   * @param {import('../index.js').ForgetOptions} given
-   */
-  async #forget(params, given) {
-    const { dryRun, ...options } = checkOptions('order.forget', given);
-    // A cluster below level 6 rejects `dry_run`, even if it is false.
-    return this.#call('order.forget', { ...params, dry_run: dryRun || undefined }, options);
-  }
-
   /** @type {import('../index.js').Client['forget']} */
   forget(id, reason, options = {}) {
-    return this.#forget({ id, reason }, options);
+    return this.#call('order.forget', { id, reason }, options);
   }
 
   /** @type {import('../index.js').Client['forgetMatching']} */
@@ -372,9 +362,9 @@ class Client {
       throw new BadRequest(`\`${field}\` is undefined; give it a value, or omit it.`, { field });
     }
     const params = { machine, match, reason };
-    const total = await this.#forget(params, options);
+    const total = await this.#call('order.forget', params, options);
     while (total.cursor) {
-      const page = await this.#forget({ ...params, cursor: total.cursor }, options);
+      const page = await this.#call('order.forget', { ...params, cursor: total.cursor }, options);
       total.forgotten += page.forgotten;
       total.waiting += page.waiting;
       total.cursor = page.cursor;
@@ -443,6 +433,10 @@ class Client {
   close() {
     this.#cluster.close();
     return Promise.resolve();
+  }
+
+  [Symbol.asyncDispose]() {
+    return this.close();
   }
 }
 

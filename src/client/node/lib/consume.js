@@ -114,13 +114,9 @@ class Worker {
 
   async #readLeaseTime() {
     const { signal } = this.#options;
-    const list = (more = {}) => this.#ask('consumer.list', { name: this.#name, ...more }, { signal });
-    const { consumers } = await list({ skip_lag: true }).catch((/** @type {any} */ error) => {
-      if (error.field === 'skip_lag') return list(); // Nodes before 0.5.0 reject it.
-      throw error;
-    });
+    const { consumers } = await this.#ask('consumer.list', { name: this.#name, skip_lag: true }, { signal });
     this.#leaseMs = consumers[0].leaseMs;
-    this.#concurrency = consumers[0].concurrency ?? 1;
+    this.#concurrency = consumers[0].concurrency;
   }
 
   /** Returns a lease with its events. Returns undefined after `waitMs` without events, or after an abort. */

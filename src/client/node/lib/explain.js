@@ -47,21 +47,6 @@ function explain(error, params, index) {
   return error;
 }
 
-const SORTING = ['by', 'at_least', 'below', 'prefix'];
-
-/**
- * Adds the remedy to the error of a node that cannot sort by an attribute.
- * @param {QuorderError} error
- * @param {string} method
- */
-function adviseUpgrade(error, method) {
-  const { field } = /** @type {any} */ (error);
-  if (method === 'order.list' && SORTING.includes(field) && error.message.includes('unknown parameter')) {
-    error.message += ' The node is too old for `by`: upgrade all nodes to 0.9.0 or later.';
-  }
-  return error;
-}
-
 /**
  * Converts the error in a node's answer to a QuorderError.
  * @param {[number, string, Record<string, unknown>]} answer with details in camelCase
@@ -75,4 +60,4 @@ function errorOf([number, sentence, details]) {
   return new Kind(sentence, { applied: number < 300 ? false : null, ...details, number });
 }
 
-module.exports = { adviseUpgrade, errorOf, explain };
+module.exports = { errorOf, explain };

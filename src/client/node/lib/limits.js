@@ -69,7 +69,6 @@ exports.TERMINAL_BREAKER = { failures: 2, min: 1_000, max: 60_000 };
 exports.SCHEDULE = { length: 20, delay: 604_800_000 }; // The protocol's limits for a worker's `retryMs`.
 exports.DUE_MARGIN = 100; // Added to an order's backoff, because the leader uses another clock.
 exports.PENDING_RETRIES = 10_000; // The retries that a worker tracks. Further orders share one entry.
-exports.PROBE_INTERVAL = 60_000; // How long takes omit the schedule after the cluster has rejected it.
 exports.HEARTBEAT_MIN = 100; // The shortest time between two heartbeats of a job.
 exports.LEASE_CHECK = 3_000; // If the read at an order's deadline takes longer, the lease is lost.
 exports.OVERDUE_CHECK = { min: 100, max: 1_000 }; // Between two reads of an order whose timeout is overdue.

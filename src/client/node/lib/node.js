@@ -187,7 +187,7 @@ class Node {
   /** @param {import('node:net').Socket} socket */
   #read(socket) {
     const cutter = new Cutter();
-    socket.on('data', (chunk) => {
+    socket.on('data', (/** @type {Buffer} */ chunk) => {
       try {
         cutter.add(chunk);
         for (let message = cutter.next(); message && this.#socket === socket; message = cutter.next()) {

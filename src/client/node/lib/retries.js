@@ -3,7 +3,7 @@
 'use strict';
 
 const { BadRequest } = require('./errors.js');
-const { DUE_MARGIN, PENDING_RETRIES, PROBE_INTERVAL, SCHEDULE } = require('./limits.js');
+const { DUE_MARGIN, PENDING_RETRIES, SCHEDULE } = require('./limits.js');
 const { monotonic } = require('./system.js');
 
 const DEFAULT_SCHEDULE = [1_000, 10_000, 60_000, 600_000];
@@ -18,7 +18,6 @@ class Retries {
   #areAwaited;
   /** @type {Map<string, number>} The end of each backoff, by order id. */
   #pending = new Map();
-  #probeAt = 0;
 
   /** @param {import('../index.js').WorkOptions} options */
   constructor({ done, failed, retryMs = DEFAULT_SCHEDULE, waitMs = Infinity, waitForRetries = true }) {
@@ -40,17 +39,7 @@ class Retries {
   }
 
   takeParams() {
-    return monotonic() < this.#probeAt ? {} : { failed: this.#failed, retry_ms: this.#schedule };
-  }
-
-  /**
-   * Returns true if a cluster below level 10 has rejected takeParams(), which then omits them.
-   * @param {any} error
-   */
-  fallBack(error) {
-    if (!(error instanceof BadRequest) || !['failed', 'retry_ms'].includes(error.field)) return false;
-    this.#probeAt = monotonic() + PROBE_INTERVAL;
-    return true;
+    return { failed: this.#failed, retry_ms: this.#schedule };
   }
 
   /**

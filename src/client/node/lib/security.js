@@ -83,8 +83,7 @@ class Security {
     return tls.connect({
       socket,
       ca: readFileSync(this.#caFile),
-      // The file need not have the root, as in curl. Needs Node.js 20.18 or 22.9; the types of 18 lack it.
-      ...{ allowPartialTrustChain: true },
+      allowPartialTrustChain: true, // The file need not have the root, as in curl.
       cert: this.#certFile ? readFileSync(this.#certFile) : undefined,
       key: this.#keyFile ? readFileSync(this.#keyFile) : undefined,
       minVersion: 'TLSv1.3',

@@ -4,17 +4,16 @@
 // fakes. The client must keep real time to talk to a real node, so it uses none of these.
 'use strict';
 
-const imported = require('./imported.js');
-
-const { spawn } = imported.childProcess ?? require('node:child_process');
-const { randomUUID } = imported.crypto ?? require('node:crypto');
-const dns = imported.dns ?? require('node:dns');
-const { readFileSync } = imported.fs ?? require('node:fs');
-const net = imported.net ?? require('node:net');
-const { performance } = imported.perfHooks ?? require('node:perf_hooks');
-const timers = imported.timers ?? require('node:timers');
-const tls = imported.tls ?? require('node:tls');
-const { isDeepStrictEqual, types } = imported.util ?? require('node:util');
+// A bundle that is an ES module cannot `require` these.
+const { spawn } = process.getBuiltinModule('node:child_process');
+const { randomUUID } = process.getBuiltinModule('node:crypto');
+const dns = process.getBuiltinModule('node:dns');
+const { readFileSync } = process.getBuiltinModule('node:fs');
+const net = process.getBuiltinModule('node:net');
+const { performance } = process.getBuiltinModule('node:perf_hooks');
+const timers = process.getBuiltinModule('node:timers');
+const tls = process.getBuiltinModule('node:tls');
+const { isDeepStrictEqual, types } = process.getBuiltinModule('node:util');
 
 const { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } = timers;
 /** Returns milliseconds of a clock that never jumps. */

@@ -84,6 +84,7 @@ async function startNode(...parameters) {
       now: async () => new Date(Number((await control.call('ping')).at) / 1000),
       fault: async (next) => void (await control.call('test.fault', { next })),
       stop,
+      [Symbol.asyncDispose]: stop,
     };
   } catch (error) {
     child.kill();

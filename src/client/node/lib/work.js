@@ -114,10 +114,8 @@ class QueueWorker {
     const { signal } = this.#options;
     if (signal?.aborted) return;
     const listeners = [onAbort(signal, () => this.#stop.abort()), onAbort(this.#stop.signal, () => this.#wake())];
-    /** @type {Promise<never>} */
-    const closed = new Promise((_, reject) => {
-      listeners.push(onAbort(this.#cluster.closing.signal, () => this.#abandon(reject)));
-    });
+    const { promise: closed, reject } = Promise.withResolvers();
+    listeners.push(onAbort(this.#cluster.closing.signal, () => this.#abandon(reject)));
     try {
       await Promise.race([this.#work().finally(() => this.#finish()), closed]);
     } finally {
@@ -202,8 +200,7 @@ class QueueWorker {
     let unknown = EVENT_OPTIONS.filter((field) => this.#options[field] !== undefined);
     const consult = async (/** @type {number | undefined} */ version) => {
       const { events } = await this.#call('machine.get', { machine, version }, settings);
-      // Nodes before 0.5.0 do not list the events.
-      unknown = unknown.filter((field) => events && !events.includes(this.#options[field]));
+      unknown = unknown.filter((field) => !events.includes(this.#options[field]));
     };
     await consult(undefined);
     if (unknown.length === 0) return;
@@ -268,8 +265,8 @@ class QueueWorker {
       const result = await this.#call('order.take', params, { accept: (node) => (epoch = node.epoch) });
       return { ...result, epoch };
     } catch (error) {
-      if (isScanning(error)) await pauseUnlessAborted(TICK, this.#stop.signal);
-      else if (!this.#retries.fallBack(error)) throw error;
+      if (!isScanning(error)) throw error;
+      await pauseUnlessAborted(TICK, this.#stop.signal);
       return undefined;
     }
   }

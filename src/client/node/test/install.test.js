@@ -14,10 +14,6 @@ import { Client } from 'quorder';
 import { root, TestCluster } from './cluster.js';
 
 const run = promisify(execFile);
-// Older releases of Node.js cannot require() an ES module, and do not know this option.
-const withoutEsm = ['--no-experimental-require-module'].filter((one) =>
-  process.allowedNodeEnvironmentFlags.has(one),
-);
 const git = ['-c', 'user.name=test', '-c', 'user.email=test@localhost', '-c', 'commit.gpgsign=false'];
 
 /** Copies the package into a new git repository. @param {string} copy */
@@ -87,7 +83,7 @@ test('npm installs it from a package file, a folder and a git address', async (t
   t.after(() => cluster.end());
   await cluster.start();
   const client = new Client(cluster.addresses);
-  await client.putMachine(await readFile(join(root, 'cluster/machines/order.yaml')));
+  await client.putMachine(await readFile(join(root, 'cluster/definitions/order.yaml')));
   await client.close();
   const place = await mkdtemp(join(tmpdir(), 'quorder-install-'));
   t.after(() => rm(place, { recursive: true, force: true }));
@@ -115,7 +111,7 @@ test('npm installs it from a package file, a folder and a git address', async (t
       const { stdout } = await run(process.execPath, ['pay.mjs'], { cwd: project });
       assert.equal(stdout, 'paid, at version 2\nis PAID now and accepts cancel, correct, ship\n', time);
     }
-    await run(process.execPath, [...withoutEsm, '-e', 'require("quorder/testing")'], { cwd: project });
+    await run(process.execPath, ['--no-require-module', '-e', 'require("quorder/testing")'], { cwd: project });
     await run(process.execPath, ['--input-type=module', '-e', 'import { owner } from "quorder/browser"'], { cwd: project });
   }
   await checkTypes(join(place, 'packed'));

@@ -5,7 +5,7 @@
 const { runInNewContext } = require('node:vm');
 const { afterEach, expect, jest: mocks, test } = require('@jest/globals');
 
-const ORDER = `${__dirname}/../../../../cluster/machines/order.yaml`;
+const ORDER = `${__dirname}/../../../../cluster/definitions/order.yaml`;
 const attributes = { customer_id: 'c', total_cents: 1, currency: 'EUR' };
 const RealDate = runInNewContext('Date');
 

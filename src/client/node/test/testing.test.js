@@ -12,7 +12,7 @@ import * as quorder from 'quorder';
 import { startNode } from 'quorder/testing';
 import { root } from './cluster.js';
 
-const ORDER = join(root, 'cluster/machines/order.yaml');
+const ORDER = join(root, 'cluster/definitions/order.yaml');
 const QUORDERD = resolve(root, process.env.QUORDER_BUILD ?? 'build/release', 'src/server/quorderd');
 
 const require = createRequire(import.meta.url);
@@ -38,6 +38,18 @@ test('a service tests itself with Jest', async (t) => {
   const env = { ...process.env, QUORDERD };
   const { stderr } = await promisify(execFile)(process.execPath, words, { env, timeout: 240_000 });
   assert.match(stderr, /3 passed/);
+});
+
+test('`await using` closes a client and stops a node', async () => {
+  process.env.QUORDERD = QUORDERD;
+  const clients = [];
+  {
+    await using node = await startNode();
+    await using client = new quorder.Client(node.address);
+    await client.ping();
+    clients.push(client, node.client);
+  }
+  for (const client of clients) await assert.rejects(client.ping(), quorder.Closed);
 });
 
 test('a node for tests has a clock and faults, and leaves nothing behind', async (t) => {

@@ -1,3 +1,0 @@
-import './builtins.mjs';
-
-export * from '../testing.js';

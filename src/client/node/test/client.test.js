@@ -58,6 +58,26 @@ test('a leading U+FEFF is part of a string', async () => {
   assert.deepEqual((await q.get(id)).attributes, attributes);
 });
 
+test('keys that the MessagePack library rejects are returned, next to large integers', async () => {
+  for (const key of ['__proto__', 'constructor', 'prototype']) {
+    const attributes = { count: 2n ** 63n - 1n, extra: { [key]: [{ [key]: -(2n ** 63n) }, 2 ** 40] } };
+    const id = await order();
+    await q.send(id, 'go', attributes);
+    assert.deepEqual((await q.get(id)).attributes, attributes);
+  }
+});
+
+test('the names in a plan and a migration are not converted to camelCase', async () => {
+  const source = (/** @type {number} */ version, /** @type {string} */ more) =>
+    `{machine: bag, version: ${version}, initial: A, states: {A: {}}, events: {}, ${more}}`;
+  await q.putMachine(source(1, 'attributes: {unit_price: {type: integer}}'));
+  await q.create(randomUUID(), 'bag', { unit_price: 5 });
+  const second = source(2, 'migrate: {drop: [unit_price]}');
+  const { samples, hazards } = await q.call('machine.plan', { source: second });
+  assert.deepEqual(samples?.[0].before, { unit_price: 5 });
+  assert.match(Object.keys(hazards[0].reasons).join(), /unit_price/);
+});
+
 test('times after the year 2255 are exact', async () => {
   const id = await order();
   const due = new Date('2999-12-31T23:59:59.999Z');

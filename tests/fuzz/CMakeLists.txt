@@ -42,5 +42,5 @@ qo_fuzz(members LINKS qo_apply qo_consensus qo_links PkgConfig::RAFT
 target_include_directories(qo_fuzz_members PRIVATE "${PROJECT_SOURCE_DIR}/src/consensus")
 qo_fuzz(imports LINKS qo_plan WRAPS input_open RECORDS tools/csv tools/items)
 set_source_files_properties(imports.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # For memfd_create().
-qo_fuzz(json LINKS qo_gate WRAPS read_simple_json RECORDS gate/json_input gate/read_json)
+qo_fuzz(json LINKS qo_gate WRAPS json_loads RECORDS gate/json_input)
 qo_fuzz(jwts LINKS qo_gate PkgConfig::CJOSE WRAPS keys_verify keys_read user_read RECORDS gate/jwt_input)

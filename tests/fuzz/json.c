@@ -1,9 +1,8 @@
-/* The gateway's parser of JSON agrees with jansson, and a body reaches a node unchanged or is
- * rejected. The variant is the method whose parameters the body has. */
+/* A JSON body reaches a node unchanged or is rejected. The variant is the method whose parameters
+ * the body has. */
 #include "tools/json.h"
 #include "fuzz.h"
 #include "http/params.h"
-#include "http/read_json.h"
 
 static void
 check_messagepack(json_t *value)
@@ -32,23 +31,20 @@ check_parameters(enum wire_method method, json_t *body)
 void
 fuzz_one(uint8_t variant, struct bytes input)
 {
-    json_t *fast = read_simple_json(input);
     json_t *value = json_loadb((const char *)input.data, input.size,
                                JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, NULL);
-    QO_POST(fast == NULL || json_equal(fast, value));
     if (json_is_object(value)) {
         check_messagepack(value);
         check_parameters((enum wire_method)(variant % WIRE_METHODS_COUNT), value);
     }
-    json_decref(fast);
     json_decref(value);
 }
 
-FUZZ_WRAP(read_simple_json);
+FUZZ_WRAP(json_loads);
 
 json_t *
-__wrap_read_simple_json(struct bytes text)
+__wrap_json_loads(const char *text, size_t flags, json_error_t *error)
 {
-    fuzz_record(WIRE_ORDER_CREATE, text);
-    return __real_read_simple_json(text);
+    fuzz_record(WIRE_ORDER_CREATE, bytes_text(text));
+    return __real_json_loads(text, flags, error);
 }

@@ -36,7 +36,7 @@ add_library(qo_gate STATIC
     feed/window.c
     http/allowance.c http/etags.c http/exchange.c http/headers.c http/named.c http/openapi.c http/origins.c
     http/outgoing.c http/params.c http/pool.c
-    http/problems.c http/proxies.c http/rates.c http/read_json.c http/route.c
+    http/problems.c http/proxies.c http/rates.c http/route.c
     http/budget.c http/footprint.c http/framing.c http/server.c http/target.c http/unsent.c http/url.c
     net/channel.c net/connections.c net/heap.c net/https.c net/listener.c net/loop.c net/tunnel.c
     oidc/actor.c oidc/base64url.c oidc/claims.c oidc/fetch.c oidc/flow.c oidc/key_file.c oidc/keys.c oidc/oidc.c

@@ -8,7 +8,6 @@
 
 #include "gate_limits.h"
 #include "http/footprint.h"
-#include "http/read_json.h"
 #include "tools/json.h"
 #include "tools/text.h"
 
@@ -67,7 +66,6 @@ check_bound(struct buf text)
     for (size_t cut = 0; cut <= 2; cut++) {
         struct bytes body = bytes_make(text.data, text.size - cut);
         peak = 0;
-        json_decref(read_simple_json(body));
         json_decref(json_loadb((const char *)body.data, body.size, 0, NULL));
         assert_in_range(peak, 1, footprint_of_json(body));
     }
@@ -75,7 +73,7 @@ check_bound(struct buf text)
 }
 
 static void
-bounds_both_parsers(void **state)
+bounds_the_parser(void **state)
 {
     (void)state;
     for (size_t count = 1; count <= 4096; count *= 8) { /* One more makes a table grow. */
@@ -110,7 +108,7 @@ int
 main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(bounds_both_parsers),
+        cmocka_unit_test(bounds_the_parser),
         cmocka_unit_test(admits_every_full_message),
     };
     json_set_alloc_funcs(allocate_counted, free_counted);

@@ -1,7 +1,7 @@
 /*
  * Goal: any JSON value of a request reaches a node and returns unchanged, or is rejected.
- * Method: random values pass through the gateway's parser, MessagePack and its printer. jansson is
- * the reference.
+ * Method: random values pass through MessagePack and the gateway's printer. jansson is the
+ * reference.
  */
 #include "support/test.h"
 
@@ -10,7 +10,6 @@
 #include "common/limits.h"
 #include "generate.h"
 #include "http/problems.h"
-#include "http/read_json.h"
 #include "tools/json.h"
 #include "tools/print.h"
 
@@ -54,33 +53,6 @@ values_return_unchanged(void **state)
 }
 
 static void
-the_fast_parser_agrees_with_jansson(void **state)
-{
-    struct buf damaged = {0};
-    uint32_t accepted = 0;
-    (void)state;
-    for (uint32_t round = 0; round < ROUNDS; round++) {
-        json_t *value = generate_json(&prng, draw_depth());
-        char *text = json_dumps(value, round % 3 == 0 ? JSON_INDENT(1) : JSON_COMPACT);
-        const char *body = round % 2 == 0 ? text
-                                          : generate_damage(&prng, bytes_text(text),
-                                                            "{}[]:,\"\\ -.09e\x80", &damaged);
-        json_t *got = read_simple_json(bytes_text(body));
-        json_t *want = json_loads(body, JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, NULL);
-        if (got != NULL && !json_equal(got, want)) {
-            fail_msg("the parsers differ for %s", body);
-        }
-        accepted += got != NULL ? 1 : 0;
-        json_decref(got);
-        json_decref(want);
-        json_decref(value);
-        free(text);
-    }
-    assert_in_range(accepted, ROUNDS / 10, ROUNDS - (ROUNDS / 10));
-    buf_free(&damaged);
-}
-
-static void
 a_message_survives_a_cut_character(void **state)
 {
     struct buf text = {0};
@@ -105,7 +77,6 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_return_unchanged),
-        cmocka_unit_test(the_fast_parser_agrees_with_jansson),
         cmocka_unit_test(a_message_survives_a_cut_character),
     };
     prng = seed_init();

@@ -9,7 +9,6 @@
 
 #include "common/assert.h"
 #include "headers.h"
-#include "read_json.h"
 #include "route.h"
 #include "tools/json.h"
 #include "tools/times.h"
@@ -524,11 +523,8 @@ read_body(struct exchange *exchange, struct param_error *error)
     if (blanks == body.size) {
         return true; /* Path and headers may contain all required parameters. */
     }
-    json_t *object = read_simple_json(body);
-    if (object == NULL) {
-        object = json_loadb((const char *)body.data, body.size,
-                            JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &problem);
-    }
+    json_t *object = json_loadb((const char *)body.data, body.size,
+                                JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &problem);
     json_normalize_line_breaks(object);
     bool valid = false;
     if (object == NULL) {

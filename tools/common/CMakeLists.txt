@@ -3,16 +3,16 @@
 # renamed attributes; `tools_monitor` serves --metrics-listen.
 qo_module(tools
     SOURCES
-        base64.c endpoints.c input.c
+        endpoints.c input.c
         json.c options.c print.c signing.c table.c text.c time_keys.c times.c yaml.c yaml_read.c
     HEADERS
-        include/tools/base64.h include/tools/endpoints.h
+        include/tools/endpoints.h
         include/tools/input.h include/tools/json.h include/tools/options.h
         include/tools/print.h include/tools/signing.h include/tools/table.h include/tools/text.h
         include/tools/times.h include/tools/yaml.h
     USES_IN_HEADERS common
     USES wire)
-target_link_libraries(qo_tools PUBLIC PkgConfig::JANSSON PRIVATE PkgConfig::YAML)
+target_link_libraries(qo_tools PUBLIC PkgConfig::JANSSON PRIVATE PkgConfig::CRYPTO PkgConfig::YAML)
 # fopencookie(), pthread_cond_clockwait() and wcwidth() need more than _DEFAULT_SOURCE.
 set_source_files_properties(pending.c text.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
 

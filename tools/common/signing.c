@@ -2,6 +2,7 @@
 #include "tools/signing.h"
 
 #include <errno.h>
+#include <openssl/evp.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -45,7 +46,7 @@ void
 signing_secret_text(const struct sha256 *secret, char out[SIGNING_SECRET_SIZE])
 {
     memcpy(out, "whsec_", 6);
-    base64_write(bytes_make(secret->bytes, sizeof secret->bytes), out + 6);
+    (void)EVP_EncodeBlock((uint8_t *)out + 6, secret->bytes, sizeof secret->bytes);
 }
 
 void
@@ -63,7 +64,7 @@ signing_sign(const struct signing_key *key, const char *name, uint32_t version, 
             *out++ = ' ';
         }
         memcpy(out, "v1,", 3);
-        base64_write(bytes_make(signature.bytes, sizeof signature.bytes), out + 3);
+        (void)EVP_EncodeBlock((uint8_t *)out + 3, signature.bytes, sizeof signature.bytes);
         out += strlen(out);
     }
 }

@@ -2,6 +2,7 @@
 #include "websocket.h"
 
 #include <gnutls/crypto.h>
+#include <openssl/evp.h>
 #include <strings.h>
 #include <wslay/wslay.h>
 
@@ -9,11 +10,10 @@
 #include "net/heap.h"
 #include "net/tunnel.h"
 #include "outlet.h"
-#include "tools/base64.h"
 #include "tools/text.h"
 
 #define KEY_SUFFIX "258EAFA5-E914-47DA-95CA-C5AB0DC85B11" /* RFC 6455, 1.3 */
-enum { KEY_CHARACTERS = 24, SHA1_BYTES = 20, CODE_UNAUTHORIZED = 4401 };
+enum { KEY_CHARACTERS = 24, ACCEPT_CHARACTERS = 28, SHA1_BYTES = 20, CODE_UNAUTHORIZED = 4401 };
 
 struct websocket {
     struct exchange *exchange;
@@ -316,12 +316,12 @@ add_accept_header(struct MHD_Response *response, const char *key)
 {
     struct buf text = {0};
     uint8_t digest[SHA1_BYTES];
-    char encoded[BASE64_SIZE(SHA1_BYTES)];
+    uint8_t encoded[ACCEPT_CHARACTERS + 1];
     text_format(&text, "%s" KEY_SUFFIX, key);
     int error = gnutls_hash_fast(GNUTLS_DIG_SHA1, text.data, text.size, digest);
     QO_ASSERT(error == 0);
-    base64_write(bytes_make(digest, sizeof digest), encoded);
-    (void)MHD_add_response_header(response, "Sec-WebSocket-Accept", encoded);
+    (void)EVP_EncodeBlock(encoded, digest, sizeof digest);
+    (void)MHD_add_response_header(response, "Sec-WebSocket-Accept", (const char *)encoded);
     buf_free(&text);
 }
 

@@ -1,6 +1,9 @@
 /* See url.h. Thread: any. */
 #include "url.h"
 
+#include <curl/curl.h>
+
+#include "common/assert.h"
 #include "tools/times.h"
 
 /* The value of a hexadecimal digit, or -1. */
@@ -40,18 +43,10 @@ url_decode(struct bytes text)
 void
 url_encode(struct buf *out, const char *text)
 {
-    static const char digits[] = "0123456789ABCDEF";
-    for (; *text != '\0'; text++) {
-        uint8_t byte = (uint8_t)*text;
-        bool plain = (byte >= '0' && byte <= '9') || (byte >= 'a' && byte <= 'z') ||
-                     (byte >= 'A' && byte <= 'Z') || strchr("-_.~", byte) != NULL;
-        if (plain) {
-            buf_put_u8(out, byte);
-        } else {
-            const char encoded[] = {'%', digits[byte >> 4], digits[byte & 15]};
-            buf_append(out, encoded, sizeof encoded);
-        }
-    }
+    char *encoded = curl_easy_escape(NULL, text, 0);
+    QO_ASSERT(encoded != NULL);
+    buf_append(out, encoded, strlen(encoded));
+    curl_free(encoded);
 }
 
 bool

@@ -1,15 +1,16 @@
 /* See page.h. Thread: page_make_policy(): main; page_get(): that of the HTTP request. */
 #include "page.h"
 
+#include <openssl/evp.h>
 #include <stdio.h>
 
 #include "builtin.h"
 #include "common/assert.h"
 #include "common/hash.h"
 #include "gate.h"
-#include "tools/base64.h"
+#include "tools/signing.h"
 
-enum { POLICY_SIZE = 512, HASH_SIZE = BASE64_SIZE(sizeof(struct sha256)) };
+enum { POLICY_SIZE = 512, HASH_SIZE = SHA256_BASE64_SIZE };
 
 /* Hashes the part of the page between the tags `begin` and `end` with SHA-256, and writes the hash
  * to `out` in base64. Each of the tags occurs only once in the page. */
@@ -22,7 +23,7 @@ hash_between(const char *begin, const char *end, char out[HASH_SIZE])
     const char *to = strstr(from, end);
     QO_ASSERT(to != NULL);
     struct sha256 hash = hash_sha256(bytes_make(from, (size_t)(to - from)));
-    base64_write(bytes_make(hash.bytes, sizeof hash.bytes), out);
+    (void)EVP_EncodeBlock((uint8_t *)out, hash.bytes, sizeof hash.bytes);
 }
 
 char *

@@ -15,10 +15,12 @@
 
 #include "common/bytes.h"
 #include "common/hash.h"
-#include "tools/base64.h"
 
 /* The limits for the size of a key file, in bytes. */
 enum { SIGNING_KEY_MIN = 16, SIGNING_KEY_MAX = 1024 };
+
+/* The size of a SHA-256 hash in base64, including the NUL. */
+enum { SHA256_BASE64_SIZE = 45 };
 
 struct signing_key {
     uint8_t bytes[SIGNING_KEY_MAX];
@@ -32,13 +34,13 @@ bool signing_key_read(const char *program, const char *path, struct signing_key 
 struct sha256 signing_secret(const struct signing_key *key, const char *name, uint32_t version);
 
 /* Writes the secret as receivers need it: `whsec_`, followed by the secret in base64. */
-enum { SIGNING_SECRET_SIZE = 6 + BASE64_SIZE(sizeof(struct sha256)) };
+enum { SIGNING_SECRET_SIZE = 6 + SHA256_BASE64_SIZE };
 void signing_secret_text(const struct sha256 *secret, char out[SIGNING_SECRET_SIZE]);
 
 /* Writes the value of the HTTP header `webhook-signature`. If `version` is 2 or more, the value
  * includes a second signature made with the previous secret, so that receivers can change their
  * secret without losing a request. */
-enum { SIGNATURES_SIZE = 2 * (3 + BASE64_SIZE(sizeof(struct sha256))) };
+enum { SIGNATURES_SIZE = 2 * (3 + SHA256_BASE64_SIZE) };
 void signing_sign(const struct signing_key *key, const char *name, uint32_t version, const char *id,
                   int64_t timestamp_s, struct bytes body, char out[SIGNATURES_SIZE]);
 

@@ -61,6 +61,20 @@ attributes: {deposit: {type: integer, money: EUR}, fee: {type: integer, money: E
 states: {NEW: {}, DONE: {final: true}}
 events: {finish: {from: NEW, to: DONE}}
 """
+AWKWARD = """
+machine: constructor
+version: 1
+initial: __proto__
+attributes:
+  __proto__: {type: integer, money: EUR}
+  toString:  {type: counts}
+  then:      {type: map}
+  contains:  {type: string}
+  elements:  {type: integer}
+  onsubmit:  {type: string}
+states: {__proto__: {}, constructor: {}}
+events: {valueOf: {from: __proto__, to: constructor, accepts: [__proto__, contains, elements, onsubmit]}}
+"""
 
 
 class Values(finding.FindingTest):
@@ -105,6 +119,31 @@ class Values(finding.FindingTest):
         self.browser.press("Enter")
         eventually(lambda: self.must("GET", "/orders/lease-1")["attributes"]
                    == {"ends_at": HIGHEST - 1, "seen_at": LOWEST + 1})
+
+    def test_names_may_be_those_of_javascript_properties(self):
+        self.must("PUT", "/machines", AWKWARD)
+        skus = {"__proto__": 1, "constructor": 2, "prototype": 3, "toJSON": 4}
+        stored = {"toString": skus, "then": {"__proto__": {"constructor": "a"}}}
+        self.create("constructor", {"prototype": stored})
+        self.open("constructor//prototype", "__proto__ 1 constructor 2 prototype 3 toJSON 4", "#facts")
+        self.click("#events button", "valueOf")
+        self.see("Preview", "#ask")
+        self.enter("#ask [name^=contains]", "glass")
+        self.enter("#ask [name^=elements]", "4")
+        self.enter("#ask [name^=__proto__]", "9.50")
+        self.tap("#ask .main", "Preview")
+        self.see("9.50 EUR", "#preview")
+        self.tap("#ask .main", "Send")
+        stored |= {"contains": "glass", "elements": 4, "__proto__": 950}
+        eventually(lambda: self.must("GET", "/orders/prototype")["attributes"] == stored)
+
+        self.open("constructor//prototype", "glass", "#facts")
+        self.click("#correct")
+        self.enter("#ask [name='toString.__proto__']", "5")
+        self.enter("#ask [name^=reason]", "typo")
+        self.browser.press("Enter")
+        skus["__proto__"] = 5
+        eventually(lambda: self.must("GET", "/orders/prototype")["attributes"] == stored)
 
     def test_reports_a_failure_of_its_script(self):
         self.open("visit", "3 loaded")

@@ -5,7 +5,7 @@ import { WHY } from '../../base/rejections.js';
 import { closeButtons, closeDialogOf, isInOpenDialog, problemElement, showDialog, showProblem } from '../dialog.js';
 import { element } from '../dom.js';
 import { fieldsEditor } from './fields.js';
-import { InputError, TYPES } from './inputs.js';
+import { InputError, TYPES, controlName } from './inputs.js';
 
 /* Describes why an input or a change was rejected. `attributes` are those of the dialog. The cluster's own message does
  * not name the expected type, and has money in minor units. */
@@ -26,7 +26,7 @@ export function isRejected(error) {
 }
 
 export function focusRejected(form, error) {
-  (error.control ?? form.elements.namedItem(error.body.attribute))?.focus?.();
+  (error.control ?? form.elements.namedItem(controlName(error.body.attribute)))?.focus?.();
 }
 
 /* Shows a dialog and calls `send(attributes, headers, form)` after the confirmation. See fieldsEditor() for `fields`,

@@ -7,7 +7,7 @@ import { TIME_ZONE, toDate, toLocal } from '../../base/format.js';
 import { formatValue } from '../../base/json.js';
 import { currencyOf } from '../../base/money.js';
 import { element } from '../dom.js';
-import { InputError, TYPES, labelled, moneyEditor } from './inputs.js';
+import { InputError, TYPES, controlName, labelled, moneyEditor } from './inputs.js';
 import { itemsEditor } from './items.js';
 import { mapEditor } from './maps.js';
 
@@ -20,7 +20,7 @@ const fieldTitle = ({ attribute, needed, text }) =>
 
 /* Creates a form field for an attribute. `text` is the initial value of the field, if it has one. */
 function formField({ attribute, needed, text }) {
-  const common = { name: attribute.name, required: needed };
+  const common = { name: controlName(attribute.name), required: needed };
   const timeField = isMicroseconds(text) ? { pattern: '-?\\d+' } : { type: 'datetime-local', step: text ? '0.001' : '60', max: '9999-12-31T23:59:59.999' };
   const isChoice = attribute.type === 'enum' || attribute.type === 'boolean';
   const control = isChoice
@@ -56,7 +56,7 @@ function fieldEditor(field, currency) {
   if (field.map) return mapEditor(field, currency);
   if (currency) {
     const title = fieldTitle(field).replace(/_cents\b/, ''); // The unit is next to the field, and is not cents.
-    return labelled(title, moneyEditor(element('input', { name: attribute.name, required: needed }), text || null, currency));
+    return labelled(title, moneyEditor(element('input', { name: controlName(attribute.name), required: needed }), text || null, currency));
   }
   const label = formField(field);
   const control = label.lastChild;
@@ -77,7 +77,7 @@ export function fieldsEditor(fields, values = {}) {
   const currencyFor = (attribute) => attribute.money && {
     code: () => {
       const name = attribute.money.attribute;
-      const entered = name && node.elements.namedItem(name)?.value;
+      const entered = name && node.elements.namedItem(controlName(name))?.value;
       return currencyOf(attribute, entered ? { [name]: entered } : values);
     },
     watch: (watcher) => {

@@ -11,6 +11,10 @@ export class InputError extends Error {
   }
 }
 
+/* Returns the name of an attribute's control. A control hides its form's property of the same name, such as `elements`
+ * or `contains`, so such a name gets a space. */
+export const controlName = (name) => (name in window.HTMLFormElement.prototype ? `${name} ` : name);
+
 export const TYPES = { string: 'text', integer: 'a whole number', number: 'a number', boolean: 'true or false',
   timestamp: 'a time', list: 'a list such as [1, "two"]', map: 'a map such as {"key": "value"}',
   counts: 'a map of names to numbers such as {"mug": 2}',
@@ -33,7 +37,7 @@ export function moneyEditor(control, units, currency) {
     if (control.value === unedited) return units;
     if (control.value === '') return null;
     const parsed = parseMoney(control.value, currency.code());
-    if (parsed.problem) throw new InputError(control, `${control.name || 'New item'}: ${parsed.problem}`);
+    if (parsed.problem) throw new InputError(control, `${control.name.trim() || 'New item'}: ${parsed.problem}`);
     return parsed.units;
   };
   Object.assign(control, { inputMode: 'decimal', autocomplete: 'off' });

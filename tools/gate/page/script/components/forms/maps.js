@@ -6,7 +6,7 @@
 
 import { isMap, isNumber, jsonOf } from '../../base/json.js';
 import { element } from '../dom.js';
-import { InputError, TYPES, labelled, moneyEditor } from './inputs.js';
+import { InputError, TYPES, controlName, labelled, moneyEditor } from './inputs.js';
 
 const NUMBER_FIELD = { inputMode: 'decimal', pattern: '-?(0|[1-9]\\d*)(\\.\\d+)?([eE][+\\-]?\\d+)?', title: 'A number, such as 12 or 0.5' };
 
@@ -91,7 +91,7 @@ export function groupEditor({ attribute: { name, type }, needed }, editors, curr
     target.previousSibling.firstChild.focus();
   };
   if (needed && editors.length === 0) add();
-  const group = element('fieldset', { name }, element('legend', {}, name), ...editors.flatMap(({ nodes }) => nodes),
+  const group = element('fieldset', { name: controlName(name) }, element('legend', {}, name), ...editors.flatMap(({ nodes }) => nodes),
     element('button', { type: 'button', className: 'quiet', onclick }, type === 'map' ? 'Add a field' : 'Add an item'));
   const read = () => {
     const json = readEntries(editors);

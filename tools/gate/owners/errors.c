@@ -65,8 +65,8 @@ text_at(const json_t *object, const char *key)
     return text != NULL ? text : "";
 }
 
-/* Nodes reject these two parameters while access control is off, and below level 7. The gateway
- * itself rejects them if the client sends them, and then has no result. */
+/* Nodes reject these two parameters while access control is off. The gateway itself rejects them if
+ * the client sends them, and then has no result. */
 static bool
 is_unsecured(const struct exchange *exchange, const json_t *full)
 {
@@ -99,8 +99,7 @@ owner_limit_problem(const struct exchange *exchange, struct problem *problem)
         problem->retry_after_s = UNSECURED_RETRY_S;
         problem->json =
             problem_make(problem->status, "unavailable",
-                         "The cluster is not ready for owners: it needs access control, and a "
-                         "completed upgrade.");
+                         "The cluster is not ready for owners: it needs access control.");
     } else {
         problem->json = limit_error(exchange, problem->status, full);
     }

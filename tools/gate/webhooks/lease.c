@@ -253,8 +253,8 @@ add_failed(struct lease *lease, size_t index, const struct post_result *result)
     (void)json_array_set_new(lease->failed, index, failure);
 }
 
-/* From level 6 on, the cluster keeps the pause, where an operator can end it. The gateway then only
- * waits until the cluster knows it. */
+/* The cluster stores the pause, so that an operator can end it. The gateway waits only until the
+ * cluster has stored it. */
 static void
 pause_consumer(struct webhooks *webhooks, struct lease *lease, uint64_t pause_ms)
 {
@@ -262,14 +262,12 @@ pause_consumer(struct webhooks *webhooks, struct lease *lease, uint64_t pause_ms
     int64_t now_us = clock_monotonic_us();
     pause_ms = pause_ms < QO_CONSUMER_PAUSE_MS_MAX ? pause_ms : QO_CONSUMER_PAUSE_MS_MAX;
     int64_t until_us = now_us + (int64_t)pause_ms * 1000;
-    if (json_object_get(subscriber->definition, "paused_until") != NULL) {
-        bool is_first = lease->pause_until_us == 0;
-        lease->pause_until_us = until_us > lease->pause_until_us ? until_us : lease->pause_until_us;
-        if (is_first && schedule_running(lease->schedule) > 0) {
-            renew_lease(webhooks, lease, now_us);
-        }
-        until_us = now_us + GATE_WEBHOOK_BATCH_MS * INT64_C(1000);
+    bool is_first = lease->pause_until_us == 0;
+    lease->pause_until_us = until_us > lease->pause_until_us ? until_us : lease->pause_until_us;
+    if (is_first && schedule_running(lease->schedule) > 0) {
+        renew_lease(webhooks, lease, now_us);
     }
+    until_us = now_us + GATE_WEBHOOK_BATCH_MS * INT64_C(1000);
     if (until_us > subscriber->busy_until_us) {
         subscriber->busy_until_us = until_us;
         subscriber->pause_until_us = until_us;

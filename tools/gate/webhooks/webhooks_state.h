@@ -69,8 +69,7 @@ typedef void (*reply_fn)(struct webhooks *webhooks, void *subject, struct qo_res
 /* Sends a request and frees it. Returns false if libquorder does not accept it. */
 bool calls_send(struct webhooks *webhooks, struct qo_request *request, reply_fn then,
                 void *subject);
-/* Returns a consumer.list that counts no lag. If an older node rejects that, calls_receive() sends
- * the request again. */
+/* Returns a consumer.list that counts no lag. */
 struct qo_request *calls_make_list_request(void);
 /* Calls `then` for each result that has arrived. */
 void calls_receive(struct webhooks *webhooks);

@@ -7,7 +7,6 @@ Method: a node and a gateway.
 import urllib.parse
 
 from harness import gate
-from system.gate import older
 
 LOWEST, HIGHEST = -2**63, 2**63 - 1
 NOON = 1_798_113_600_000_000  # 2026-12-24T12:00:00Z
@@ -112,12 +111,6 @@ class Ranges(gate.GateTest):
         self.assertEqual(self.gate.ask("GET", invalid).status, 400)
         for secret in "98765", cursors[0][:60]:
             self.assertNotIn(secret, self.gate.log.read_text())
-
-    def test_an_older_node_needs_an_upgrade(self):
-        front = older.gate_without_by(self)
-        answer = front.ask("GET", "/orders?machine=bill&by=total&below=0")
-        self.assertEqual((answer.status, answer.json["field"]), (400, "by"))
-        self.assertIn("Upgrade quorderd on all nodes", answer.json["detail"])
 
     def test_a_removed_attribute_keeps_finding_its_strings(self):
         attributes = "ref: {type: string, indexed: true}", "ref: {type: integer}", ""

@@ -1,13 +1,12 @@
 """
 Goal: staff find what is due or large, and values by their beginning. The range applies to all that a list
-offers, and an older node costs only these features.
+offers.
 Method: Chromium against one node. To record requests and to shorten pages, the test wraps `fetch`.
 """
 
 import datetime
 import zoneinfo
 
-from system.gate import older
 from system.gate.ui import finding
 
 INVOICE = """
@@ -163,11 +162,3 @@ class Ranges(finding.FindingTest):
             self.lists(*orders)
         self.find("7.4.2030")
         self.see("To search due_at, enter a date such as", "#missed")
-
-    def test_an_older_node_still_finds_whole_values(self):
-        self.browser.look_at(f"http://{older.gate_without_by(self).listen}/#invoice?by=due_at")
-        self.see("Upgrade quorderd on all nodes", "#orders > .note")
-        self.find("+436652")
-        self.lists("far")
-        self.find("+43665")
-        self.see("Only whole values were searched. The node is too old", "#missed")

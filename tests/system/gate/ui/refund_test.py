@@ -2,15 +2,15 @@
 Goal: a new member of support refunds, counts stock and erases on the web page, reads and types money as
 usual, and sees the consequences of an event before it is sent.
 Method: one node with access control, and Chromium as a principal without `operate`. The machines are the
-shipped ones, and a sale with partial refunds. To lose an answer or to
-imitate an older node, the test replaces `fetch`. The screenshots stay in the test's directory below run/.
+shipped ones, and a sale with partial refunds. To lose a response, the test replaces `fetch`.
+The screenshots stay in the test's directory below run/.
 """
 
 import json
 
 import pytest
 
-from harness import eventually, gate
+from harness import definition, eventually, gate
 from harness.browser import Browser
 from system.gate.issuer import Company
 from system.gate.ui import page
@@ -54,10 +54,7 @@ INTERCEPT = """{
   const real = fetch;
   window.dryRuns = 0;
   window.fetch = async (path, options) => {
-    const isDry = Boolean(options?.body?.includes('dry_run'));
-    window.dryRuns += isDry;
-    const unknown = { code: 'bad_request', applied: false, field: 'dry_run' };
-    if (isDry && window.isOld) return Response.json(unknown, { status: 400 });
+    window.dryRuns += Boolean(options?.body?.includes('dry_run'));
     const response = await real(path, options);
     if (options?.body && window.losesAnswers) throw new TypeError('lost');
     return response;
@@ -77,7 +74,7 @@ class Refund(page.PageTest):
         cls.gate = gate.Gate(cls.cluster)
         cls.browser, cls.url = Browser(), f"http://{cls.gate.listen}/"
         cls.browser.call("Network.setCookie", name="quorder_token", value=cls.token, url=cls.url)
-        shipped = [(gate.MACHINES / f"{name}.yaml").read_text()
+        shipped = [definition(name).read_text()
                    for name in ("shop/notice", "shop/refund", "shop/purchase", "stock", "order@2", "order@3")]
         for source in *shipped, PAYOUT, SALE:
             cls.ask("PUT", "/machines", source, cls.company.administrator)
@@ -87,7 +84,7 @@ class Refund(page.PageTest):
             cls.ask("POST", "/orders", {"id": order, "machine": "order", "attributes": {
                 **gate.SHOP, "total_cents": 5790, "goods": {"mug": 2}, "address": {"city": "Leeds"}}})
             cls.ask("POST", f"/orders/{order}/events/pay", {"attributes": {"payment_id": f"p-{order}"}})
-        cls.company.ctl("machine", "put", gate.MACHINES / "order@4.yaml")  # The first version with `money`.
+        cls.company.ctl("machine", "put", definition("order"))  # The first version with `money`.
 
     def tearDown(self):
         """The browser also complains about responses with an error status, which these tests provoke."""
@@ -260,15 +257,6 @@ class Refund(page.PageTest):
         self.press("Send refund")
         eventually(lambda: not self.text("#ask[open]"))
         self.assertEqual(self.stored("raced")["attributes"]["refunded"], 1900)
-
-    def test_sends_without_a_preview_to_older_nodes(self):
-        self.open("#order//o-2", "correct")
-        self.browser.run("window.isOld = true")
-        self.enter("[name='address.city']", "York")
-        self.press("Preview")
-        self.see("cannot show a preview yet. The order stays in PAID.", "#preview")
-        self.press("Send correct")
-        self.see("city: York", "#detail dl")
 
     def test_corrects_money_and_its_currency(self):
         self.sell("typo", currency="euro")

@@ -12,7 +12,7 @@ export const machines = new Map();
 export const changed = new Set(); // Machines whose counts of orders are outdated.
 
 export const total = (name) => machines.get(name)?.counts?.total || 0;
-export const mayHaveOrders = (name) => total(name) > 0 || Boolean(machines.get(name)?.counts?.isUnknown) || changed.has(name);
+export const mayHaveOrders = (name) => total(name) > 0 || changed.has(name);
 let newest = null; // The order that had the latest event when the page was opened. Its machine is the default.
 export const defaultMachine = () => (machines.has(newest?.machine) ? newest.machine : [...machines.keys()].reduce((a, b) => (total(b) > total(a) ? b : a), [...machines.keys()][0]));
 
@@ -23,11 +23,7 @@ export async function findNewest() {
 }
 
 export async function countOrders(name) {
-  machines.get(name).counts = await callGateway(`/machines/${path(name)}/counts`).catch((error) => {
-    if (error.body.reason !== 'level') throw error;
-    // The cluster's feature level is too low to count orders, as during a rolling update.
-    return { states: {}, total: 0, applied_seq: 0, isUnknown: true };
-  });
+  machines.get(name).counts = await callGateway(`/machines/${path(name)}/counts`);
 }
 
 const sequences = new WeakMap(); // The result of statesInSequence(), by outline.

@@ -19,14 +19,11 @@ const STOPS = new Map([
   ['position_lost', 'It is stopped, because retention has removed events that it needed. Pause retention with `keep hold`, run `consumer replay` with --since now, and follow its advice. Then run `consumer start`, and release the hold once the workers have caught up.'],
   ['restored', 'It is stopped, because the cluster was restored from a backup: run `consumer start` once the original cluster is off.']]);
 
-export const hasLevel6 = (one) => 'waiting' in one;
 const workingLeases = (one) => one.leases.filter(({ until }) => Number(until) / 1000 > Date.now());
-
-/* Below level 6, workers that wait for events are not listed. So a worker is known to be missing only if events wait. */
-const lacksWorker = (one) => !one.waiting?.length && workingLeases(one).length === 0 && (hasLevel6(one) || one.lag > 0);
+const lacksWorker = (one) => one.waiting.length === 0 && workingLeases(one).length === 0;
 
 /* A relay that waits for its broker has the actor "quorder-relay HOST:PID: PROBLEM". */
-const relayProblems = (one) => (one.waiting ?? []).map((actor) => /^quorder-relay (.*?): (.*)$/.exec(actor)).filter(Boolean);
+const relayProblems = (one) => one.waiting.map((actor) => /^quorder-relay (.*?): (.*)$/.exec(actor)).filter(Boolean);
 
 function explainWaiting(one) {
   if (one.stopped !== null) return STOPS.get(one.stopped) || 'It is stopped: `consumer start` resumes it.';
@@ -89,7 +86,7 @@ const describeMatch = (match) => (Object.values(match).includes(null) ? `${Objec
 /* Returns the filters, options and workers of a consumer, as pairs of a label and its content. */
 function consumerFacts(one) {
   const names = (list) => list && (list.join(', ') || 'none');
-  const workers = [...new Set([...workingLeases(one).map(({ actor }) => actor), ...(one.waiting || [])].map((actor) => actor || 'unnamed'))];
+  const workers = [...new Set([...workingLeases(one).map(({ actor }) => actor), ...one.waiting].map((actor) => actor || 'unnamed'))];
   const filters = [['machines', names(one.machines)], ['states', names(one.states)], ['enters', names(one.enters)], ['events', names(one.events)],
     ['match', one.match && describeMatch(one.match)], ['imports', one.skip_imported && 'skipped']].filter(([, content]) => content);
   return [['sends to', one.url], ...(filters.length > 0 ? filters : [['events', 'all']]),
@@ -100,7 +97,7 @@ function consumerFacts(one) {
     ['lost', one.lost > 0 && `${count(one.lost, 'failed event')}, removed by retention or the limit of dead letters`]].filter(([, content]) => content);
 }
 
-export const mayReadFailures = (one) => !rights.machines?.length || (hasLevel6(one) && !!one.machines?.every(covers));
+export const mayReadFailures = (one) => !rights.machines?.length || !!one.machines?.every(covers);
 
 async function consumerDetail(one) {
   const { parked, cursor: next } = mayReadFailures(one) ? await callGateway(`/consumers/${path(one.name)}/parked?limit=${PARKED_ROWS}`)
@@ -141,7 +138,7 @@ export async function drawConsumers() {
 
 export const needsOperator = (one) => one.stopped !== null || one.blocked || one.dead > 0;
 
-/* Returns all consumers, or null if the user has no right to list them. A cluster can be too old to have any. */
+/* Returns all consumers, or null if the user has no right to list them. */
 export async function listConsumers() {
   const consumers = [];
   let next = null;
@@ -153,7 +150,7 @@ export async function listConsumers() {
     } while (next);
   } catch (error) {
     if (error.status === 403) return null;
-    if (error.body?.reason !== 'level') throw error;
+    throw error;
   }
   return consumers;
 }

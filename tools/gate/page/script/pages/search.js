@@ -34,7 +34,7 @@ function filtersFor(place, text) {
   return fits ? { match: `${name}=${text}` } : null;
 }
 
-/* Records that an attribute could not be searched, for example because the nodes are too old. Throws other errors. */
+/* Records that an attribute could not be searched, for example because the user may not read its machine. Throws other errors. */
 function noteGap({ gaps }, { machine, name }, error) {
   if (![400, 403, 404].includes(error.status)) throw error;
   gaps.add(`${name} of “${machine}” was not searched: ${error.message}`);

@@ -103,7 +103,5 @@ export function readAddress() {
   Object.assign(chosen, { machine: machine || defaultMachine(), state: state || null, order: id || null });
   for (const name of OPTIONS) chosen[name] = new URLSearchParams(options).get(name);
   if (!location.hash) chosen.show = 'overview';
-  // Links from releases up to 0.6.0 can name an order and a side panel. Only refusals can be about that order.
-  if (chosen.order && ['resources', 'consumers', 'audit'].includes(chosen.show)) chosen.show = null;
   showView();
 }

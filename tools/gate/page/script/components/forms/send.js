@@ -24,15 +24,6 @@ export function eventFields(target, outline, ways) {
   return (outline?.attributes ?? []).filter(isTaken).map(field).sort((a, b) => b.needed - a.needed);
 }
 
-/* Describes the states that an event can lead to, with their conditions. */
-function describeWays(ways, state) {
-  const places = new Map();
-  for (const { to, when: condition } of ways) places.set(to, places.has(to) || !condition ? '' : ` ${condition}`);
-  const there = [...places].filter(([to]) => to !== state).map(([to, condition]) => `to ${to}${condition}`);
-  return [there.length && `goes from ${state} ${there.join(', or ')}`, places.has(state) && `stays in ${state}${places.get(state)}`]
-    .filter(Boolean).join(', or ');
-}
-
 /* Names the order's state and its total, which the dialog hides on a small screen. */
 function describeTarget(target, outline) {
   const sum = totalAttribute(target, outline);
@@ -57,12 +48,9 @@ export class EventDialog {
 
   constructor(target, event, outline, onSent) {
     Object.assign(this, { target, event, outline, onSent });
-    this.fields = eventFields(target, outline, this.ways());
+    const ways = (outline?.ways ?? []).filter((way) => way.from === target.state && way.event === event);
+    this.fields = eventFields(target, outline, ways);
     this.editor = fieldsEditor(this.fields, target.attributes);
-  }
-
-  ways() {
-    return (this.outline?.ways ?? []).filter(({ from, event }) => from === this.target.state && event === this.event);
   }
 
   show() {
@@ -102,16 +90,9 @@ export class EventDialog {
   }
 
   async describeDryRun(attributes) {
-    try {
-      const { preview } = await postEvent(this.target, this.event, `{"dry_run":true,"attributes":${attributes}}`);
-      const omitted = element('p', { className: 'warn' }, `Also changes ${count(preview.omitted, 'order')} that cannot be shown to you.`);
-      return [...await describePreview(preview.events, this.target), ...(preview.omitted > 0 ? [omitted] : [])];
-    } catch (error) {
-      // Nodes of older releases reject `dry_run`.
-      if (error.body?.field !== 'dry_run') throw error;
-      const ways = describeWays(this.ways(), this.target.state);
-      return [element('p', {}, 'This cluster cannot show a preview yet.', ways && ` The order ${ways}.`)];
-    }
+    const { preview } = await postEvent(this.target, this.event, `{"dry_run":true,"attributes":${attributes}}`);
+    const omitted = element('p', { className: 'warn' }, `Also changes ${count(preview.omitted, 'order')} that cannot be shown to you.`);
+    return [...await describePreview(preview.events, this.target), ...(preview.omitted > 0 ? [omitted] : [])];
   }
 
   async showPreview() {

@@ -28,7 +28,7 @@ export function confirmCorrection({ id, version, state, attributes }, outline, o
     verb: 'Correct order',
     values: attributes,
     warn: async (changes, headers, form) => {
-      // The real request explains a refusal, or repeats a correction whose answer was lost. Older nodes reject `explain`.
+      // The real request explains a refusal, or repeats a correction whose answer was lost.
       const { hazards = [] } = await amend(changes, headers, form, '"dry_run":true,"explain":true,').catch((error) => {
         if (error.status >= 400 && error.status < 429) return {};
         throw error;

@@ -5,7 +5,7 @@ import { callGateway, path } from '../../base/gateway.js';
 import { throttle } from '../../components/alerts.js';
 import { $, element } from '../../components/dom.js';
 import { replaceContent } from '../../components/focus.js';
-import { PARKED_ROWS, failedItem, hasLevel6, listConsumers, mayReadFailures } from '../consumers.js';
+import { PARKED_ROWS, failedItem, listConsumers, mayReadFailures } from '../consumers.js';
 import { opened } from './opened.js';
 
 /* Returns a consumer's failed events for an order: all of them, or at least PARKED_ROWS with `more` set. */
@@ -24,7 +24,7 @@ export async function drawFailures() {
   const id = opened.order?.id;
   if (!id || shown !== 'order') return;
   const consumers = await listConsumers() ?? [];
-  const failing = consumers.filter((one) => one.parked + one.dead > 0 && hasLevel6(one) && mayReadFailures(one));
+  const failing = consumers.filter((one) => one.parked + one.dead > 0 && mayReadFailures(one));
   const found = await Promise.all(failing.map(({ name }) => findFailures(name, id)));
   if (id !== opened.order?.id) return;
   const items = found.flatMap(({ name, events }) => events.map((one) => failedItem(name, one,

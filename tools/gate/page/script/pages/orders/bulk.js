@@ -6,7 +6,7 @@ import { callGateway, path } from '../../base/gateway.js';
 import { bulkRequestId } from '../../base/history.js';
 import { diagnose } from '../../base/reasons.js';
 import { describeRefusal } from '../../base/rejections.js';
-import { isFinal, mayEnd } from '../../base/states.js';
+import { isFinal } from '../../base/states.js';
 import { isRejected } from '../../components/forms/changes.js';
 import { postEvent } from '../../components/forms/send.js';
 
@@ -36,10 +36,10 @@ export class BulkSend {
     return this.items.filter(({ status }) => statuses.includes(status));
   }
 
-  /* Counts the orders that the event will end. Without a preview, counts those that it can end. */
+  /* Counts the orders that the event will end. */
   countEnding() {
-    return this.having('ready', 'unknown').filter(({ target: { id, outline, state }, preview }) =>
-      (preview ? preview.events.some((one) => one.id === id && isFinal(outline, one.to)) : mayEnd(outline, state, this.event))).length;
+    return this.having('ready', 'unknown').filter(({ target: { id, outline }, preview }) =>
+      preview.events.some((one) => one.id === id && isFinal(outline, one.to))).length;
   }
 
   async previewItem(item) {
@@ -55,11 +55,7 @@ export class BulkSend {
       Object.assign(item, { status: 'skipped', why: `Already received “${this.event}” in an earlier bulk send` });
       return;
     }
-    try {
-      item.preview = (await postEvent(item.target, this.event, `{"dry_run":true,"attributes":${this.attributes}}`)).preview;
-    } catch (error) {
-      if (error.body?.field !== 'dry_run') throw error; // Nodes of older releases reject `dry_run`.
-    }
+    item.preview = (await postEvent(item.target, this.event, `{"dry_run":true,"attributes":${this.attributes}}`)).preview;
     item.status = 'ready';
   }
 

@@ -19,7 +19,6 @@ export function tally(items, describe) {
 }
 
 function describeDryRun({ preview }) {
-  if (!preview) return 'Not checked, because this cluster cannot show a preview yet';
   const parts = preview.events.flatMap(({ cause, event, machine, from, to, not_done: lost = [] }) => [
     !cause ? (from === to ? `Stays in ${to}` : `${from} → ${to}`) : from ? `sends “${event}” to an order of ${machine}` : `creates an order of ${machine}`,
     ...lost.map((effect) => `“${effect.event}” will not happen`)]);
@@ -33,11 +32,11 @@ function describeSkipped(bulk, title) {
 
 export async function describeBulkPreview(bulk) {
   const ready = bulk.having('ready');
-  const example = ready.find(({ preview }) => preview);
-  const mayCompete = ready.some(({ preview }) => preview?.events.some(({ cause, from, resources, levels }) => (cause && from) || resources || levels));
+  const [example] = ready;
+  const mayCompete = ready.some(({ preview }) => preview.events.some(({ cause, from, resources, levels }) => (cause && from) || resources || levels));
   const ending = bulk.countEnding();
   return [
-    ending > 0 && element('p', { className: 'say bad' }, element('b', {}, `This ${example ? 'ends' : 'can end'} ${count(ending, 'order')}.`), ' An ended order accepts no further events.'),
+    ending > 0 && element('p', { className: 'say bad' }, element('b', {}, `This ends ${count(ending, 'order')}.`), ' An ended order accepts no further events.'),
     element('h3', {}, ready.length > 0 ? 'This will change' : 'Nothing will change'),
     ...tally(ready, describeDryRun),
     ...await describeChangedSums(ready, bulk.attributes),

@@ -36,7 +36,7 @@ export function describePresentSums(orders) {
 /* Returns the money that the event sets in its own order. An entered value, such as the amount of this refund, replaces
  * that of an earlier event, so their difference means nothing. */
 function moneySet({ target: { id, outline, attributes }, preview }, entered) {
-  const values = Object.assign({}, entered, ...(preview?.events ?? []).filter((event) => event.id === id).map((event) => event.attributes));
+  const values = preview.events.filter((event) => event.id === id).reduce((set, event) => ({ ...set, ...event.attributes }), entered);
   const earlier = moneyIn(outline, attributes, attributes).filter(({ name }) => !Object.hasOwn(entered, name));
   return moneyIn(outline, values, { ...attributes, ...values })
     .map((one) => ({ ...one, before: earlier.find(({ name, code }) => name === one.name && code === one.code)?.units }));
@@ -44,10 +44,10 @@ function moneySet({ target: { id, outline, attributes }, preview }, entered) {
 
 /* Sums the money that the event sets, and that of the orders which it creates. `entered` is the JSON of its attributes. */
 export async function describeChangedSums(items, entered) {
-  const effects = items.flatMap(({ target, preview }) => preview?.events.filter(({ id }) => id !== target.id) ?? []);
+  const effects = items.flatMap(({ target, preview }) => preview.events.filter(({ id }) => id !== target.id));
   const amounts = await Promise.all(effects.map(async (event) => moneyIn(await outlineOf(event), event.attributes, event.attributes)));
   const created = effects.flatMap(({ from, machine }, place) => (from ? [] : amounts[place].map((one) => ({ ...one, name: `${one.name} of new ${machine}` }))));
-  const isPartial = effects.some(({ from }, place) => from && amounts[place].length > 0) || items.some(({ preview }) => !preview || preview.omitted > 0);
+  const isPartial = effects.some(({ from }, place) => from && amounts[place].length > 0) || items.some(({ preview }) => preview.omitted > 0);
   const values = JSON.parse(entered, parseExact);
   return [...sumElements('changed-sums', 'Amounts that this event sets', [...items.flatMap((item) => moneySet(item, values)), ...created]),
     isPartial && element('p', { className: 'soft small' }, 'The event may also change amounts that are not summed here, such as those of other orders.')];

@@ -21,7 +21,7 @@ export function drawTabs() {
   replaceItems($('#machines'), ...names.map((name) => element('button', {
     type: 'button', 'aria-pressed': String(name === chosen.machine), 'data-key': name,
     onclick: () => choose({ machine: name, state: null }),
-  }, name, element('span', { className: 'soft number' }, ` ${name === chosen.machine && isFiltered() ? `${describeCount(null)} of ` : ''}${machines.get(name).counts?.isUnknown ? '?' : number(total(name))}`))));
+  }, name, element('span', { className: 'soft number' }, ` ${name === chosen.machine && isFiltered() ? `${describeCount(null)} of ` : ''}${number(total(name))}`))));
   $('#new').hidden = !machines.has(chosen.machine) || !mayCreate(machines.get(chosen.machine).outline);
 }
 

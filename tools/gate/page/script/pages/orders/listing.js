@@ -39,7 +39,6 @@ export const isReading = () => listing.isLoading || !listing.loaded.every(reason
 export function describeCount(state) {
   const counts = isFiltered() ? listing.filtered.key === filterKey() && listing.filtered.counts : machines.get(chosen.machine)?.counts;
   if (!counts) return '…';
-  if (counts.isUnknown) return '?';
   const isExact = counts.complete !== false || (state && state === counts.exactState);
   return `${number(state ? ownValue(counts.states, state) ?? 0 : counts.total)}${isExact ? '' : '+'}`;
 }

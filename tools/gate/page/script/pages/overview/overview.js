@@ -115,7 +115,7 @@ export function drawOverview() {
   // Replacing a link while the mouse button is down would lose the click.
   if (shown !== 'overview' || $('#figures').matches(':active')) return;
   // Without its outline, the page cannot tell which states of a machine are final.
-  const known = [...machines].filter(([name, { counts, outline }]) => counts && !counts.isUnknown && (total(name) === 0 || outline !== undefined))
+  const known = [...machines].filter(([name, { counts, outline }]) => counts && (total(name) === 0 || outline !== undefined))
     .map(([name]) => name);
   const busy = known.filter((name) => tileStates(name).length > 0);
   const idle = known.filter((name) => !busy.includes(name));

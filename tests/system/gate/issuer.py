@@ -48,7 +48,7 @@ class Key:
 
     def pem(self, form="SubjectPublicKeyInfo"):
         return self.private.public_key().public_bytes(serialization.Encoding.PEM,
-                                                      serialization.PublicFormat[form]).decode()
+                                                      getattr(serialization.PublicFormat, form)).decode()
 
     def signature(self, algorithm, data):
         if algorithm == "none":
@@ -177,8 +177,8 @@ class Company:
         self.ctl = functools.partial(self.cluster.ctl, token=self.administrator)
         for principal, rights in self.PRINCIPALS.items():
             self.file(principal).write_text(self.ctl("access", "put", principal, *rights).stdout)
-        for machine in "bench", "order":
-            self.ctl("machine", "put", gate.MACHINES / f"{machine}.yaml")
+        for machine in "bench", "order@1":
+            self.ctl("machine", "put", harness.definition(machine))
         self.ctl("access", "on")
 
     def file(self, principal):

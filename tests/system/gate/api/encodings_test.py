@@ -10,7 +10,7 @@ from harness import gate
 
 class Encodings(gate.GateTest):
     nodes = 1
-    machines = ("bench", "../definitions/order")
+    machines = ("bench", "order")
 
     @classmethod
     def prepare_cluster(cls) -> None:

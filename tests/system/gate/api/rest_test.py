@@ -346,6 +346,7 @@ events:
         right = {"reason": "wrong customer", "attributes": {"customer_id": "c-8"}}
         answer = self.gate.ask("POST", "/orders/amend/amend", {**right, "dry_run": True})
         self.assertEqual((answer.status, answer.json["attributes"]["customer_id"]), (200, "c-8"), answer)
+        self.assertNotIn("applied_seq", answer.json)
         self.assertEqual(self.gate.ask("GET", "/orders/amend").json["attributes"]["customer_id"], "c-7")
         answer = self.gate.ask("POST", "/orders/amend/amend", right, If_Match='"1"', Idempotency_Key="a")
         self.assertEqual((answer.status, answer.json["event"]), (200, "@amend"), answer)
@@ -384,7 +385,7 @@ events:
         machines = self.gate.ask("GET", "/machines").json["machines"]
         self.assertIn("order", [m["machine"] for m in machines])
         machine = self.gate.ask("GET", "/machines/order").json
-        self.assertEqual(machine["source"], (gate.MACHINES / "order.yaml").read_text())
+        self.assertEqual(machine["source"], harness.definition("order@1").read_text())
         ways = {(w["from"], w["event"]): w for w in machine["outline"]["ways"]}
         self.assertEqual(machine["events"], sorted({event for _, event in ways}))
         self.assertEqual(ways["CREATED", "pay"]["requires"], ["payment_id"])

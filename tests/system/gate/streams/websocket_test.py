@@ -157,7 +157,7 @@ class Secure(Plain):
 
 
 class Silence(gate.GateTest):
-    machines = ("order", "order@2")
+    machines = ("order@1", "order@2")
 
     def messages(self, socket):
         """Returns the events that have arrived."""

@@ -101,7 +101,7 @@ class IncidentTest(page.PageTest):
 
 class BankOutage(IncidentTest):
     flags = ()
-    machines = ("meals/provider", "meals/charge", "meals/charge@2")
+    machines = ("meals/provider", "meals/charge")
 
     def strand(self, reasons):
         """Lets the fifth call of each charge fail."""
@@ -123,7 +123,7 @@ class BankOutage(IncidentTest):
         self.see("failing", "#overview .trouble:last-child")
         self.picture("first-screen")
         self.tap("#overview .trouble", "REVIEW 251 orders oldest")
-        self.see("Version 2", "#definition")
+        self.see("Version 3", "#definition")
         self.tap("#load-all", "Load all 251")
         eventually(lambda: self.texts("#reasons button") == [f"“{BANK}”200", f"“{FRAUD}”50", f"“{MARKUP}”1"])
         self.tap("#reasons input", BANK)

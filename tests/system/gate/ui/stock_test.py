@@ -120,7 +120,7 @@ class Stock(page.PageTest):
         self.open_article("mug", "Book", width=390)
         self.see("quorderctl machine put cluster/definitions/stock.yaml", "#ask")
         self.check_fits("missing")
-        self.company.ctl("machine", "put", gate.MACHINES / "stock.yaml")
+        self.company.ctl("machine", "put", harness.definition("stock"))
         self.open_article("mug", "Book", self.company.token("till"))
         self.see("Booking needs the role “warehouse”. Ask an administrator to give it to till.", "#ask")
 

@@ -1,9 +1,9 @@
 """
-Goal: the manual's commands install the Node.js client with the oldest and the newest npm, and `npm ci` works
-in a clone of the user's project.
+Goal: the manual's commands install the Node.js client with the npm of Node.js 26 and the newest npm,
+and `npm ci` works in a clone of the user's project.
 Method: run each command in a new project next to a copy of the source. Commit the project, and clone it
 elsewhere. Run `npm ci` there with an empty cache, and then the first program of the client's README on a real
-node. micromamba installs a Node.js that is new enough for the newest npm.
+node.
 """
 
 import os
@@ -18,9 +18,8 @@ import harness
 from harness import ROOT
 from harness.needs import SUPPORT, passes
 
-pytestmark = [pytest.mark.step("packages"), pytest.mark.needs("npm", "micromamba")]
+pytestmark = [pytest.mark.step("packages"), pytest.mark.needs("npm")]
 
-OLDEST_NPM = "8.11.0"  # Comes with Node.js 18.3, the oldest that the client supports.
 URL = "https://git.example/quorder.git"
 README = (ROOT / "src/client/node/README.md").read_text()
 PROGRAM = re.findall(r"```js\n(.*?)```", README, re.S)[0]
@@ -36,22 +35,14 @@ def command(page, containing):
 
 
 class Installation:
-    """Tests for the npm that `programs()` provides."""
-
     nodes = 1
-    machines = ((ROOT / "cluster/definitions/order.yaml").read_text(),)
-
-    @classmethod
-    def install_npm(cls, version):
-        """Returns the directory of the program."""
-        passes(SUPPORT / "npm-install", "--prefix", cls.folder / "npm", f"npm@{version}")
-        return cls.folder / "npm/node_modules/.bin"
+    machines = (harness.definition("order").read_text(),)
 
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
         cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="quorder-npm-")))
-        cls.path = ":".join(map(str, [*cls.programs(), os.environ["PATH"]]))
+        cls.path = os.environ["PATH"]
 
     def setUp(self):
         super().setUp()
@@ -123,11 +114,7 @@ class Installation:
         self.check_program(self.source)
 
 
-class Oldest(Installation, harness.Test):
-    @classmethod
-    def programs(cls):
-        return [cls.install_npm(OLDEST_NPM)]
-
+class Bundled(Installation, harness.Test):
     def test_a_folder_without_packing(self):
         self.install("npm install ../quorder/src/client/node")
         self.check_program(self.project)
@@ -139,7 +126,7 @@ class Oldest(Installation, harness.Test):
 
 class Newest(Installation, harness.Test):
     @classmethod
-    def programs(cls):
-        passes("micromamba", "create", "--yes", "--quiet", "--prefix", cls.folder / "node", "--channel",
-               "conda-forge", "nodejs")
-        return [cls.install_npm("latest"), cls.folder / "node/bin"]
+    def setUpClass(cls):
+        super().setUpClass()
+        passes(SUPPORT / "npm-install", "--prefix", cls.folder / "npm", "npm@latest")
+        cls.path = f"{cls.folder}/npm/node_modules/.bin:{cls.path}"

@@ -69,11 +69,12 @@ test('keys that the MessagePack library rejects are returned, next to large inte
 
 test('the names in a plan and a migration are not converted to camelCase', async () => {
   const source = (/** @type {number} */ version, /** @type {string} */ more) =>
-    `{machine: bag, version: ${version}, initial: A, states: {A: {}}, events: {}, ${more}}`;
+    `{machine: bag, version: ${version}, initial: A, states: {A: {}, B: {final: true}},
+      events: {go: {from: A, to: B}}, ${more}}`;
   await q.putMachine(source(1, 'attributes: {unit_price: {type: integer}}'));
   await q.create(randomUUID(), 'bag', { unit_price: 5 });
   const second = source(2, 'migrate: {drop: [unit_price]}');
-  const { samples, hazards } = await q.call('machine.plan', { source: second });
+  const { samples, hazards } = await q.call('machine.plan', { machine: 'bag', sources: [second] });
   assert.deepEqual(samples?.[0].before, { unit_price: 5 });
   assert.match(Object.keys(hazards[0].reasons).join(), /unit_price/);
 });

@@ -42,7 +42,7 @@ async function start(t, answer, options) {
  */
 function consumerWith(...leases) {
   return async (_, { method }) => {
-    if (method === 'consumer.list') return { result: { consumers: [{ lease_ms: 30000 }] } };
+    if (method === 'consumer.list') return { result: { consumers: [{ lease_ms: 30000, concurrency: 1 }] } };
     if (method !== 'consumer.take') return { result: { results: [] } };
     return { result: (await leases.shift()) ?? { lease: null, stopped: null } };
   };
@@ -160,7 +160,7 @@ test('the option cluster names the expected cluster', async (t) => {
 test('consume() throws if its last report is refused', async (t) => {
   const leases = [{ lease: 'l-1', events: [{ seq: 1, id: 'o-1', kind: 'order' }] }];
   const { client } = await start(t, (_, { method }) => {
-    if (method === 'consumer.list') return { result: { consumers: [{ lease_ms: 30000 }] } };
+    if (method === 'consumer.list') return { result: { consumers: [{ lease_ms: 30000, concurrency: 1 }] } };
     if (method === 'consumer.take') return { result: leases.pop() };
     return { error: [103, 'The right is missing.', { code: 'forbidden', applied: false, needs: 'read' }] };
   });
@@ -418,7 +418,7 @@ for (const [early, final] of [[0, 7], [1, 7], [1, 1]]) {
     const { peer, client } = await start(t, (_, { method }) => {
       peer.epoch = final;
       if (method === 'order.take') return { result: { orders: orders.splice(0) } };
-      // For machine.get, this is also the answer of a node that does not list the events.
+      if (method === 'machine.get') return { result: { events: ['cook', 'serve'] } };
       return { result: { from: 'COOKING', to: 'SERVED', version: 3 } };
     });
     peer.epoch = early;

@@ -35,10 +35,10 @@ test.each([
   await node.advance(new RealDate('2040-01-01'));
   expect(await node.now()).toEqual(new Date('2040-01-01'));
   const before = await client.get('o-1', { asOf: new Date('2039-01-01') });
-  expect([before.state, before.attributes]).toStrictEqual(['CANCELLED', expect.objectContaining(attributes)]);
+  expect([before.state, before.attributes]).toStrictEqual(['CLOSED', expect.objectContaining(attributes)]);
   const handler = mocks.fn();
   await client.consume('mail', handler, { waitMs: 50 });
-  expect(handler).toHaveBeenCalledTimes(4);
+  expect(handler).toHaveBeenCalledTimes(6);
   const feed = client.feed({ fromSeq: 1 });
   expect((await feed.next()).value?.attributes).toStrictEqual(attributes);
   expect(mocks.getTimerCount()).toBe(0);

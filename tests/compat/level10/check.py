@@ -23,9 +23,10 @@ class Store(level_5.Store):
             self.ask({"orders": orders}, "order.take", **story.take_of(part, "more"))
 
     def check_payments(self, part):
-        """Checks that `order send` recognises the rows that the release has sent, also after a rename."""
-        for name, paid, *new_rows in ("run", 17), ("dated", 5), ("dated-run", 10), ("run", 26, "9"):
-            story.send_payments(self.nodes, part, name, "price", *new_rows)
+        """Checks that `order send` recognises the rows that the release has sent, also after a rename, and
+        without the option --run, which 0.10.0 has removed."""
+        for name, paid in ("run", 17), ("dated", 5), ("dated-run", 10):
+            story.send_payments(self.nodes, part, name, "price")
             self.compare(f"the payments of {part} {name}", self.order(f"{part} {name}")["attributes"]["paid"],
                          paid)
 
@@ -76,6 +77,7 @@ def check_opening(store):
     node.addresses, store.callers.address = [story.RESTORED], story.RESTORED
     report = node.directories()[0] / "lost.json"
     node.start()
+    store.check_floor()
     with store.callers, kit.Wire(story.RESTORED) as stranger:
         store.ask({"closed": json.loads(report.read_text())["closure"]}, "cluster.status", "root")
         store.ask({"attributes": {"mail": "eva@shop.example"}}, "order.get", "root", id="b erased")

@@ -36,10 +36,10 @@ def ctl(nodes, *words):
                                   env=dict(nodes.environment, QUORDER_TOKEN=kit.token("admin"))))
 
 
-def send_payments(nodes, part, name, attribute, *new_rows):
-    header, rows, options = PAYMENTS[name]
+def send_payments(nodes, part, name, attribute, *options):
+    header, rows, _ = PAYMENTS[name]
     path = nodes.directory.with_name("payments.csv")
-    path.write_text(header + "\n" + "".join(f"{part} {name},{row}\n" for row in (*rows, *new_rows)))
+    path.write_text(header + "\n" + "".join(f"{part} {name},{row}\n" for row in rows))
     ctl(nodes, "order", "send", path, "--state", "PAID", "--event", "pay", "--map", f"cents={attribute}",
         *options)
 
@@ -127,7 +127,7 @@ class Story(level_8.Story):
     def payments(self):
         for name in PAYMENTS:
             self.sell(name)
-            send_payments(self.nodes, self.part, name, "cents")
+            send_payments(self.nodes, self.part, name, "cents", *PAYMENTS[name][2])
 
     def mistakes(self):
         """Cancels two orders, and undoes one cancellation. The webhook does not receive the undo."""

@@ -110,7 +110,6 @@ def check_indexing(store):
     search = {"machine": "tagged", "match": {"tags": "north"}}
     start_single(store)
     with store.callers:
-        kit.upgrade(store.callers["admin"])
         kit.eventually(lambda: store.callers["admin"].call("order.list", **search)["complete"], "the index")
         store.ask({"orders": [{"id": name} for name in ("early", "moved", "late")]}, "order.list", **search)
     store.nodes.stop()

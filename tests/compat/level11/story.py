@@ -160,13 +160,13 @@ def check_files(directory):
 
 
 @contextlib.contextmanager
-def single_node(build, directory):
+def single_node(build, directory, address=RESTORED):
     """Yields a running node with the machines of part `a`, and its callers."""
-    node = kit.Guarded(build, directory, [RESTORED])
+    node = kit.Guarded(build, directory, [address])
     try:
         node.init()
         node.start(*level_5.FLAGS)
-        with kit.Callers(RESTORED) as callers:
+        with kit.Callers(address) as callers:
             level_5.prepare(callers)
             Story(node, callers, "a").prepare()
             yield node, callers

@@ -19,10 +19,10 @@ class Store(level_11.Store):
     NAME, STORY = "level12", story
 
     def check_refusals(self, part):
-        """Checks the commands that level 12 refuses, and that a higher level may accept."""
-        for attributes, number, details in story.OVERSIZED:
-            self.refused(number, details, "order.transition", id=f"{part} large", event="change",
-                         attributes=attributes)
+        """Checks that the floor accepts the commands that the log has refused at level 12."""
+        for attributes, *_ in story.OVERSIZED:
+            self.ask({"replayed": False}, "order.transition", id=f"{part} large", event="change",
+                     attributes=attributes)
         self.refused(204, {"attribute": "mail", "why": "missing"}, "order.amend", **story.AMENDMENT)
 
     def check_cursors(self):
@@ -99,7 +99,7 @@ class Store(level_11.Store):
 
     def check_work(self, parts):
         self.check_cursors()
-        for part in parts if self.kind != "stopped" else ():  # The stopped cluster has been upgraded.
+        for part in parts:
             self.check_refusals(part)
         for part in parts if self.is_restored else ():
             self.ask({}, "consumer.start", name=f"{part}.hook")

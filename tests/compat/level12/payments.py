@@ -1,7 +1,9 @@
-# payments.py
+"""The payment handlers and workers of the manual of 0.8.0."""
+
 from contextlib import suppress
 from uuid import uuid4
 from quorder import AlreadyExists, InvalidTransition, NotFound, Refused, RequestIdReused
+
 
 def on_payment(q, payment_id, sale, cents, currency):
     values = {"sale": sale, "cents": cents, "currency": currency}
@@ -14,8 +16,10 @@ def on_payment(q, payment_id, sale, cents, currency):
             or known.attributes["currency"].upper() != currency.upper()):
         q.create(f"conflict-{uuid4()}", "remittance", values, conflicts_with=payment_id)
 
+
 def on_refund(q, payment_id, refund_id, cents):
     q.send(payment_id, "record_refund", refund_id=refund_id, refund_cents=cents, request_id=refund_id)
+
 
 def apply(q, payment_id):
     try:
@@ -26,10 +30,12 @@ def apply(q, payment_id):
         with suppress(InvalidTransition):    # Another instance was faster.
             q.send(payment_id, "escalate", reason=error.code)
 
+
 def apply_payments(q):
     """Call this every few seconds, for early webhooks, files and brokers."""
     for payment in q.orders("remittance", state="RECEIVED"):
         apply(q, payment.id)
+
 
 def pay_refunds(q, call_provider):
     """A real worker omits `wait`, and so never returns."""

@@ -88,8 +88,9 @@ class Shop:
         return {"twice": CENTS, "cancelled": CENTS, "partly": CENTS - 500}
 
     def check_ends(self):
-        for row in (("placed", "PAID", "APPLIED"), ("early", "PAID", "APPLIED"), ("packing", "SHIPPED", "APPLIED"),
-                    ("twice", None, "REFUNDED"), ("wrong", "PLACED", "VOID"), ("cancelled", "CANCELLED", "REFUNDED"),
+        for row in (("placed", "PAID", "APPLIED"), ("early", "PAID", "APPLIED"),
+                    ("packing", "SHIPPED", "APPLIED"), ("twice", None, "REFUNDED"),
+                    ("wrong", "PLACED", "VOID"), ("cancelled", "CANCELLED", "REFUNDED"),
                     ("partly", "CANCELLED", "REFUNDED"), ("refunded", "CANCELLED", "REFUNDED")):
             self.expect(*row)
         self.pay("wrong", cents=1)  # The provider contradicts a voided payment.

@@ -226,8 +226,8 @@ try_change(struct round *round, uint64_t *seed)
         round->live[i] = machine_of(world, world_numbers(world, id).definition);
     }
     round->faults = 0;
-    links_check(&(struct links){latest, MACHINES, true, round, is_wanted, is_stored,
-                                has_live_orders, count_fault});
+    links_check(&(struct links){latest, MACHINES, round, is_wanted, is_stored, has_live_orders,
+                                count_fault});
     plans_with_faults += round->faults > 0;
     for (int i = 0; i < MACHINES; i++) {
         if (planned[i] != NULL && round->faults == 0) {

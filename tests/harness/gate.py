@@ -17,7 +17,6 @@ import harness
 from harness import collector
 from harness.recordings import Recording
 
-MACHINES = harness.ROOT / "cluster" / "machines"  # Goes with that folder: use harness.definition().
 SHOP = {"customer_id": "c-7", "total_cents": 1999, "currency": "EUR"}
 
 

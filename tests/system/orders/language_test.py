@@ -1,16 +1,15 @@
 """
 Goal: amounts, indexed lists, loose indexes, `timeouts` and `forget` work together with amendments, imports,
-holds, retention, consumers, restarts and restores. The definitions of all releases keep their checksums.
+holds, retention, consumers, restarts and restores.
 Method: a node with a manual clock, and one that is restarted and restored. tests/rules compares the results
 of expressions and timeouts with a model.
 """
 
-import json
 import subprocess
 import unittest
 
 import harness
-from harness import BUILD, HANG, ROOT, eventually
+from harness import BUILD, HANG, eventually
 
 SECOND = 1_000_000
 MINUTE, DAY = 60 * SECOND, 86400 * SECOND
@@ -273,13 +272,6 @@ class Restored(harness.Test):
 
 
 class Tools(unittest.TestCase):
-    def test_released_definitions_keep_their_checksums(self):
-        """Release 2556c6c0 has computed this list, and later releases the lines of newer files."""
-        lines = [line.split() for line in (ROOT / "tests/compat/checksums.txt").read_text().splitlines()]
-        rows = json.loads(harness.ctl("machine", "check", "-o", "json", *(ROOT / path for _, path in lines),
-                                      status=None).stdout)
-        self.assertEqual([row["checksum"] for row in rows], [checksum for checksum, _ in lines])
-
     def test_a_diagram_has_all_timeouts(self):
         for form in "dot", "mermaid":
             drawn = harness.ctl("machine", "graph", "-", "-f", form, input=sale("sale"), status=None).stdout

@@ -1,1 +1,0 @@
-../definitions/food-delivery.yaml

@@ -1,1 +1,0 @@
-../definitions/marketplace.yaml

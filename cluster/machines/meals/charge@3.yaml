@@ -1,1 +1,0 @@
-../../definitions/meals/charge.yaml

@@ -1,1 +1,0 @@
-../../definitions/meals/provider.yaml

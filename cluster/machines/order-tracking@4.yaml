@@ -1,1 +1,0 @@
-../definitions/order-tracking.yaml

@@ -1,1 +1,0 @@
-../../definitions/shop/purchase.yaml

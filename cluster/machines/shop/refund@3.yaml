@@ -1,1 +1,0 @@
-../../definitions/shop/refund.yaml

@@ -1,1 +1,0 @@
-../definitions/stock.yaml

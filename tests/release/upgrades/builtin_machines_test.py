@@ -36,7 +36,7 @@ class Quickstart(Tools):
         self.assertGreater(self.replay(BUILD, "new-")["acknowledged"], 200)
 
     def test_bench(self):
-        for workload in ("--workload", "shop", "--articles", "5"), ("--orders", "20"):
-            report = self.run_tool(BUILD, "bench", "-c", "2", "-n", "2", "--warmup", "0", "-s", "1", *workload)
+        for options in ("--workload", "shop", "--articles", "5"), ("--orders", "20"):
+            report = self.run_tool(BUILD, "bench", "-c", "2", "-n", "2", "--warmup", "0", "-s", "1", *options)
             self.assertEqual(report["errors"], 0)
             self.assertGreater(report["ops"], 0)

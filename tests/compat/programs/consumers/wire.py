@@ -13,7 +13,8 @@ from orders.wire import COMMON, RECEIPT
 
 HERE = pathlib.Path(__file__).parent
 MACHINE = "kit.basket"
-CONSUMER = f"{access_wire.CONSUMER} enters skip_imported match include concurrency headers workers paused_until lost waiting"
+CONSUMER = (f"{access_wire.CONSUMER} enters skip_imported match include concurrency headers workers paused_until "
+            "lost waiting")
 ERASURE = "forgotten waiting cursor erased personal waiting_orders dry_run"
 BASKET = {"customer": "Eva@Example.org", "shop": "NORTH"}
 START = 1767225600000000  # The clock of a node for tests: 2026-01-01T00:00:00Z.

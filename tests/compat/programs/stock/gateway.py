@@ -25,8 +25,9 @@ class Gateway(consumers_gateway.Gateway):
         self.metrics = metrics
 
     def flags(self, directory):
-        return (*consumers_gateway.flags(directory, self.provider), "--cluster", "guarded", "--metrics-listen", self.metrics,
-                "--oidc-param", "audience=orders", "--oidc-map", f"kind:customer={directory}/customers.token")
+        return (*consumers_gateway.flags(directory, self.provider), "--cluster", "guarded",
+                "--metrics-listen", self.metrics, "--oidc-param", "audience=orders",
+                "--oidc-map", f"kind:customer={directory}/customers.token")
 
     def first_event(self, path, headers=None, **query):
         """Returns the fields of the first event of a stream."""

@@ -158,12 +158,13 @@ class Python(Project):
     def test_project(self):
         self.generate("python", "parcel_checks.py", "wrong.py", "kitchen.py")
         self.rename("kitchen.py", "stale.py", "fixed.py")
-        self.call(sys.executable, "-m", "venv", "--system-site-packages", "--without-pip", self.home / "env")
-        python = self.home / "env" / "bin" / "python"
-        self.call(python, "-m", "pip", "install", "--no-index", "--no-build-isolation",
+        python, installed = sys.executable, self.home / "installed"
+        self.environment["PYTHONPATH"] = str(installed)
+        self.call(python, "-m", "pip", "install", "--no-index", "--no-deps", "--no-build-isolation",
+                  "--target", installed,
                   f"{self.repository('src/client/python')}#subdirectory=src/client/python")
-        output = self.call("mypy", "--strict", "--python-executable", python,
-                           "--explicit-package-bases", "--cache-dir", "/dev/null", ".", status=(1,))
+        output = self.call(python, "-m", "mypy", "--strict", "--explicit-package-bases",
+                           "--cache-dir", "/dev/null", ".", status=(1,))
         self.assert_rejected(output, "wrong.py", "stale.py")
         self.call(python, "-c", "\n".join(f"import {path.parent.name}.{path.stem}"
                                           for path in self.folder.glob("*/*.py")))

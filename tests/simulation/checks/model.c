@@ -765,9 +765,7 @@ raise_level(const struct command *command, struct model_result *result)
 {
     result->count = 1;
     result->outcomes[0].changed = command->level > level;
-    if (level < LEVEL_FLOOR && command->level >= LEVEL_FLOOR) {
-        upgrade_check_step();
-    }
+    upgrade_check_step(level, command->level);
     level = command->level > level ? command->level : level;
     epoch = command->ends_epoch == epoch ? (uint32_t)(now / 1000000) : epoch;
 }

@@ -2,6 +2,7 @@
 #include "faults/upgrade.h"
 
 #include "checks/roles.h"
+#include "common/level.h"
 #include "events.h"
 #include "member.h"
 #include "story.h"
@@ -38,8 +39,11 @@ upgrade_is_pending(unsigned id)
 }
 
 void
-upgrade_check_step(void)
+upgrade_check_step(uint8_t from, uint8_t to)
 {
+    if (from >= LEVEL_FLOOR || to < LEVEL_FLOOR) {
+        return;
+    }
     unsigned voters = 0, upgraded = 0;
     for (unsigned id = 1; id <= members_count(); id++) {
         voters += member_votes(id);

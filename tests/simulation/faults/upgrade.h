@@ -15,7 +15,8 @@ void upgrade_start(int64_t within_us);
 /* Returns whether the member still starts with the old release. */
 bool upgrade_is_pending(unsigned id);
 
-/* Checks that a majority runs this release. Call it when the step to the floor is committed. */
-void upgrade_check_step(void);
+/* Call it for each committed COMMAND_LEVEL. If that reaches the floor, checks that a majority runs
+ * this release. */
+void upgrade_check_step(uint8_t from, uint8_t to);
 
 #endif

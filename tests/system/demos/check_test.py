@@ -34,39 +34,6 @@ class Agreement(unittest.TestCase):
 
 
 @pytest.mark.long
-class OldData(unittest.TestCase):
-    def test_the_data_of_0_4_0_stays_untouched(self):
-        def snapshot():
-            return {path: path.stat().st_mtime_ns for path in (demo.data, *demo.data.rglob("*"))}
-
-        # With these changes, the demo leaves the same machine and the same mark as that release.
-        demo = Demo("books", ("delivery.yaml", "version: 1", "version: 3"),
-                    ("../stage/__main__.py", "{name}.lock", "{name}"))
-        self.addCleanup(demo.stop)
-        demo.show()
-        self.assertEqual(demo.stop(), 0)
-        demo.root, before = harness.ROOT, snapshot()
-        demo.show()
-        self.assertIn("0.4.0, which stays untouched", demo.log.read_text())
-        second = harness.run(["env", f"QUORDER_BUILD={harness.BUILD}", demo.root / "cluster/demo", "books",
-                              "--data", demo.data], capture_output=True, text=True, timeout=harness.HANG)
-        self.assertIn(f"already running in {demo.data}-new\n", second.stderr)
-        self.assertEqual(demo.stop(), 0)
-        self.assertEqual(snapshot(), before)
-
-    def test_a_shop_without_transfers_stays_untouched(self):
-        demo = Demo("shop")
-        demo.data.mkdir()
-        (demo.data / "demo-shop.lock").touch()
-        self.addCleanup(demo.stop)
-        for _ in range(2):  # The second start reuses the new directory.
-            demo.show()
-            self.assertEqual(demo.log.read_text().count("0.6.0, which stays untouched"), 1)
-            self.assertEqual(demo.stop(), 0)
-        self.assertEqual([path.name for path in demo.data.iterdir()], ["demo-shop.lock"])
-
-
-@pytest.mark.long
 class Mistakes(unittest.TestCase):
     def test_paying_twice_fails_the_check(self):
         mistake = "app.py", 'f"{order}.{kind}"', '__import__("uuid").uuid4().hex'

@@ -22,7 +22,8 @@ class Demo:
             self.root = self.folder / "copy"
             shutil.copytree(ROOT / "cluster", self.root / "cluster",
                             ignore=shutil.ignore_patterns("__pycache__"))  # Other tests write there.
-            (self.root / "src").symlink_to(ROOT / "src")
+            for shared in ".python-version", "build", "src":
+                (self.root / shared).symlink_to(ROOT / shared)
         for file, old, new in changes:
             path = self.root / DEMOS / name / file
             assert path.read_text().count(old) == 1, old

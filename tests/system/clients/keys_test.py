@@ -25,8 +25,8 @@ AWKWARD = [
     "0", "1", "01", "10", "-1", "-0", "1.5", "1e3", "4294967295", "18446744073709551616", "NaN", "null",
     "true",
     # Composed and decomposed letters, case pairs, and characters that decoders drop or replace.
-    "Gr\u00f6\u00dfe", "Gro\u0308\u00dfe", "K", "k", "\u212a", "茶", "😀", " ", "a b ", "a/b", "*", '"\\', "\x7f",
-    "\u2028", "\ufffd", "\uffff", "\U0010ffff",
+    "Gr\u00f6\u00dfe", "Gro\u0308\u00dfe", "K", "k", "\u212a", "茶", "😀", " ", "a b ", "a/b", "*", '"\\',
+    "\x7f", "\u2028", "\ufffd", "\uffff", "\U0010ffff",
     # Libraries decode short and long strings differently.
     *(BOM + "x" * size for size in (0, 6, 20, SKU_BYTES_MAX - 3, 2000)), f"{BOM}{BOM}x", f"x{BOM}",
     # The longest names and SKUs, and the limits of MessagePack's string headers.

@@ -368,8 +368,8 @@ class Client {
       total.forgotten += page.forgotten;
       total.waiting += page.waiting;
       total.cursor = page.cursor;
-      total.erased = [...new Set([total.erased ?? [], page.erased ?? []].flat())].sort();
-      total.waitingOrders = [total.waitingOrders ?? [], page.waitingOrders ?? []].flat();
+      total.erased = [...new Set([...total.erased, ...page.erased])].sort();
+      total.waitingOrders.push(...page.waitingOrders);
       if (page.selected) total.selected = [...(total.selected ?? []), ...page.selected];
       if (page.spellings) total.spellings = [...new Set([...(total.spellings ?? []), ...page.spellings])];
     }

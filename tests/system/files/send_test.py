@@ -306,8 +306,8 @@ class OldRuns(Bills):
         self.event("remind")
         rows = DATED + "@a,PART,5,2025-02-01 @a,PART,7,2025-02-01 "
         self.send(rows)
-        self.assertIn("with other values", self.send(rows.replace(",7,", ",8,"), refused=1))
-        self.send(rows + "@a,PART,7,2025-02-01", moved=1)
+        self.assertIn("with other values", self.send(rows.replace(",7,", ",8,"), refused=2))
+        self.send(rows + "@a,PART,7,2025-02-02", moved=1)
         self.assertEqual(self.paid(), 19)
 
     def test_undated(self) -> None:

@@ -353,7 +353,7 @@ receive_requests(struct engine *engine, uint32_t from, struct bytes parcel)
         }
 #endif
         follower->last_id = origin.id;
-        bool leads = engine->view.ready && engine->view.term == term;
+        bool leads = engine_leads(engine, true) && engine->view.term == term;
         if (!leads ||
             !engine->client.forwarded(engine->client.context, &origin, deadline_us, message)) {
             (void)put_answer(engine, &origin, BYTES_NONE, true);
@@ -419,7 +419,7 @@ send_offers(struct engine *engine)
     int64_t now_us = engine_now_us(engine);
     uint8_t body[16];
     bool all_sent = true;
-    if (!engine->view.ready || now_us < engine->forward->next_offer_us) {
+    if (!engine_leads(engine, true) || now_us < engine->forward->next_offer_us) {
         return;
     }
     struct consensus_status status;

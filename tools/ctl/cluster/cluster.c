@@ -80,11 +80,12 @@ add_differences(json_t *answers, struct status *status)
     buf_free(&clauses);
 }
 
-/* A new cluster has no epoch until its first command has also set its level. */
+/* A node that has executed no entry does not know the level yet. */
 static bool
 is_below_floor(const json_t *answer)
 {
-    return json_integer_at(answer, "level") < LEVEL_FLOOR && json_integer_at(answer, "epoch") != 0;
+    return json_integer_at(answer, "level") < LEVEL_FLOOR &&
+           json_integer_at(json_object_get(answer, "digest"), "index") != 0;
 }
 
 static void
@@ -95,7 +96,7 @@ add_low_level(struct status *status)
     }
     text_format(&status->health,
                 "%slevel too low: nodes of this release serve no clients below level %d; start a "
-                "majority with this release, or run `cluster upgrade` while all members run 0.9.0",
+                "majority with this release, or run `cluster upgrade` if the others run 0.9.0",
                 status->is_healthy ? "" : "; ", (int)LEVEL_FLOOR);
     status->is_healthy = false;
 }

@@ -47,6 +47,8 @@ class EmptyValues(unittest.TestCase):
         for tool in TOOLS:
             self.assertIn("did you mean '--endpoints'?", self.usage_error(*tool, "--endp", "a:1"))
         self.assertIn("did you mean --output?", self.usage_error(*FORGET, "--out", "json"))
+        self.assertIn("'--timeout' or '--token-file' or '--trace'?", self.usage_error(*FORGET, "--t", "1s"))
+        self.assertIn("did you mean '--data'?", self.usage_error(SERVER, "--dat", "node"))
 
     def test_other_values_may_begin_with_dashes(self) -> None:
         for value in "", "-", "--", "-5", "--atomic", "--dry-run was fine":

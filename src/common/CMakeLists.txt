@@ -1,9 +1,9 @@
 qo_module(common
-    SOURCES abbreviation.c arena.c assert.c attributes.c bytes.c clock.c dial.c directory.c entropy.c
+    SOURCES long_option.c arena.c assert.c attributes.c bytes.c clock.c dial.c directory.c entropy.c
         error.c file.c hash.c histogram.c host_port.c log.c moment.c nearest.c progress.c right.c ring.c source.c
         clock_guard.c thread.c times.c
     HEADERS
-        include/common/abbreviation.h
+        include/common/long_option.h
         include/common/arena.h include/common/assert.h include/common/attributes.h
         include/common/bytes.h include/common/clock.h include/common/dial.h
         include/common/clock_guard.h

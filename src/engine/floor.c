@@ -5,6 +5,12 @@
 #include "common/log.h"
 #include "parts.h"
 
+enum {
+    /* Before the first warning: the members have reported their levels, and had time to elect. */
+    PATIENCE_MS = 2 * QO_LEVEL_TELL_MS + 1000,
+    REPORT_MS = 60000,
+};
+
 bool
 engine_awaits_floor(const struct engine *engine)
 {
@@ -80,6 +86,5 @@ floor_tick(struct engine *engine)
     if (is_due) {
         report_wait(engine, &status);
     }
-    engine->next_floor_report_us =
-        now_us + (is_due ? QO_FLOOR_REPORT_MS : QO_FLOOR_PATIENCE_MS) * INT64_C(1000);
+    engine->next_floor_report_us = now_us + (is_due ? REPORT_MS : PATIENCE_MS) * INT64_C(1000);
 }

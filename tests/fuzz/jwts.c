@@ -8,7 +8,6 @@
 #include "oidc/base64url.h"
 #include "oidc/keys.h"
 #include "oidc/user.h"
-#include "tools/text.h"
 
 enum { TOKEN, HEADER, CLAIMS, KEY_SET, VARIANTS };
 
@@ -36,7 +35,7 @@ check_token(struct bytes input, bool is_header)
     keys = keys != NULL ? keys : make_keys();
     if (is_header) {
         char *header = base64url_write(input);
-        text_format(&token, "%s.e30.%086d", header, 0); /* No claims, and the size of ES256. */
+        buf_format(&token, "%s.e30.%086d", header, 0); /* No claims, and the size of ES256. */
         free(header);
     } else {
         buf_append(&token, input.data, input.size);

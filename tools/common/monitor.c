@@ -16,7 +16,7 @@ write_start_time(const struct monitor *monitor, struct buf *out)
 {
     static const char name[] = "quorder_start_time_seconds";
     monitor_describe(out, "", name, "gauge", "Start of the process, in Unix time.");
-    text_format(out, "%s %.6f\n", name, (double)monitor->started_at_us / 1e6);
+    buf_format(out, "%s %.6f\n", name, (double)monitor->started_at_us / 1e6);
 }
 
 /* Appends the body, and returns the status. */
@@ -26,7 +26,7 @@ write_health_page(const struct monitor *monitor, const char *method, const char 
 {
     char reason[MONITOR_REASON_SIZE];
     if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
-        text_format(body, "only GET and HEAD are allowed\n");
+        buf_format(body, "only GET and HEAD are allowed\n");
         return MHD_HTTP_METHOD_NOT_ALLOWED;
     }
     if (strcmp(path, "/metrics") == 0) {
@@ -35,7 +35,7 @@ write_health_page(const struct monitor *monitor, const char *method, const char 
         return MHD_HTTP_OK;
     }
     if (strcmp(path, "/livez") != 0 && strcmp(path, "/readyz") != 0) {
-        text_format(body, "the paths are /metrics, /livez and /readyz\n");
+        buf_format(body, "the paths are /metrics, /livez and /readyz\n");
         return MHD_HTTP_NOT_FOUND;
     }
     bool is_healthy = strcmp(path, "/livez") == 0 || monitor->is_ready(monitor->context, reason);
@@ -129,5 +129,5 @@ void
 monitor_describe(struct buf *out, const char *prefix, const char *name, const char *type,
                  const char *help)
 {
-    text_format(out, "# HELP %s%s %s\n# TYPE %s%s %s\n", prefix, name, help, prefix, name, type);
+    buf_format(out, "# HELP %s%s %s\n# TYPE %s%s %s\n", prefix, name, help, prefix, name, type);
 }

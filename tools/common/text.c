@@ -2,7 +2,6 @@
 #include "tools/text.h"
 
 #include <locale.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,8 +9,6 @@
 
 #include "common/assert.h"
 #include "common/utf8.h"
-
-enum { FORMATTED_MAX = 1024 };
 
 /* Returns the character at `*at` and moves past it. Returns UINT32_MAX for an invalid byte. */
 static uint32_t
@@ -181,18 +178,6 @@ text_width(struct bytes text)
 }
 
 /* -- Building strings -------------------------------------------------------------------------- */
-
-void
-text_format(struct buf *out, const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    char *at = (char *)buf_reserve(out, FORMATTED_MAX);
-    int size = vsnprintf(at, FORMATTED_MAX, format, arguments);
-    va_end(arguments);
-    QO_ASSERT(size >= 0);
-    out->size += size < FORMATTED_MAX ? (size_t)size : FORMATTED_MAX - 1;
-}
 
 void
 text_quote(struct buf *out, const char *word)

@@ -13,7 +13,6 @@
 #include "net/https.h"
 #include "net/listener.h"
 #include "tools/monitor.h"
-#include "tools/text.h"
 #include "traces/exporter.h"
 #include "watch/watch.h"
 
@@ -146,8 +145,8 @@ write_statuses(struct buf *out, const struct route_counts *counts)
         uint64_t count = counts->statuses[status - STATUS_FIRST];
         if (count > 0 || status == counts->success || status == MHD_HTTP_SERVICE_UNAVAILABLE ||
             status == MHD_HTTP_GATEWAY_TIMEOUT) {
-            text_format(out, PREFIX "requests_total{%s,status=\"%u\"} %" PRIu64 "\n",
-                        counts->labels, status, count);
+            buf_format(out, PREFIX "requests_total{%s,status=\"%u\"} %" PRIu64 "\n", counts->labels,
+                       status, count);
         }
     }
 }
@@ -174,10 +173,10 @@ write_webhooks(struct buf *out)
     monitor_describe(out, PREFIX, "webhooks_total", "counter",
                      "Attempts to deliver a webhook, by consumer and result.");
     LIST_EACH (struct webhook_counts, counts, &consumers, link) {
-        text_format(out, PREFIX "webhooks_total{%s,result=\"delivered\"} %" PRIu64 "\n",
-                    counts->labels, counts->delivered);
-        text_format(out, PREFIX "webhooks_total{%s,result=\"failed\"} %" PRIu64 "\n",
-                    counts->labels, counts->failed);
+        buf_format(out, PREFIX "webhooks_total{%s,result=\"delivered\"} %" PRIu64 "\n",
+                   counts->labels, counts->delivered);
+        buf_format(out, PREFIX "webhooks_total{%s,result=\"failed\"} %" PRIu64 "\n", counts->labels,
+                   counts->failed);
     }
     monitor_describe(out, PREFIX, "webhook_duration_seconds", "histogram",
                      "Duration of an attempt to deliver a webhook.");
@@ -187,8 +186,8 @@ write_webhooks(struct buf *out)
     monitor_describe(out, PREFIX, "webhooks_in_progress", "gauge",
                      "Webhooks that wait for the receiver's response.");
     LIST_EACH (struct webhook_counts, counts, &consumers, link) {
-        text_format(out, PREFIX "webhooks_in_progress{%s} %" PRIu64 "\n", counts->labels,
-                    counts->running);
+        buf_format(out, PREFIX "webhooks_in_progress{%s} %" PRIu64 "\n", counts->labels,
+                   counts->running);
     }
 }
 
@@ -200,19 +199,19 @@ write_gauges(struct gate *gate, struct buf *out)
     watches_count(gate->watches, &watches, &articles);
     monitor_describe(out, PREFIX, "requests_in_progress", "gauge",
                      "Requests without a complete response, except streams and long polls.");
-    text_format(out, PREFIX "requests_in_progress %u\n", atomic_load(&gate->requests));
+    buf_format(out, PREFIX "requests_in_progress %u\n", atomic_load(&gate->requests));
     monitor_describe(out, PREFIX, "streams", "gauge", "Open streams.");
-    text_format(out, PREFIX "streams{type=\"feed\"} %u\n", streams_count(gate->streams));
-    text_format(out, PREFIX "streams{type=\"watch\"} %u\n", watches);
+    buf_format(out, PREFIX "streams{type=\"feed\"} %u\n", streams_count(gate->streams));
+    buf_format(out, PREFIX "streams{type=\"watch\"} %u\n", watches);
     monitor_describe(out, PREFIX, "watched_resources", "gauge", "Resources that streams watch.");
-    text_format(out, PREFIX "watched_resources %u\n", articles);
+    buf_format(out, PREFIX "watched_resources %u\n", articles);
 }
 
 static void
 write_gauge(struct buf *out, const char *name, const char *help, int64_t value)
 {
     monitor_describe(out, PREFIX, name, "gauge", help);
-    text_format(out, PREFIX "%s %" PRId64 "\n", name, value);
+    buf_format(out, PREFIX "%s %" PRId64 "\n", name, value);
 }
 
 static void
@@ -226,10 +225,10 @@ write_capacity(struct buf *out)
     const struct connection_closures closures = connections_count_closures();
     monitor_describe(out, PREFIX, "connections_shed_total", "counter",
                      "Connections that were closed because of --idle-connections.");
-    text_format(out, PREFIX "connections_shed_total{way=\"response\"} %" PRIu64 "\n",
-                closures.responses);
-    text_format(out, PREFIX "connections_shed_total{way=\"eviction\"} %" PRIu64 "\n",
-                closures.evictions);
+    buf_format(out, PREFIX "connections_shed_total{way=\"response\"} %" PRIu64 "\n",
+               closures.responses);
+    buf_format(out, PREFIX "connections_shed_total{way=\"eviction\"} %" PRIu64 "\n",
+               closures.evictions);
 }
 
 void
@@ -239,7 +238,7 @@ metrics_write_expiry(const struct gate *gate, struct buf *out)
     if (gate->cert_file != NULL) {
         monitor_describe(out, "", name, "gauge",
                          "Earliest expiry in the gateway's certificate chain, in Unix time.");
-        text_format(out, "%s %lld\n", name, (long long)https_expiry_s());
+        buf_format(out, "%s %lld\n", name, (long long)https_expiry_s());
     }
 }
 
@@ -256,7 +255,7 @@ metrics_write(void *gate, struct buf *out)
     write_capacity(out);
     monitor_describe(out, PREFIX, "spans_dropped_total", "counter",
                      "Spans that did not reach the collector.");
-    text_format(out, PREFIX "spans_dropped_total %llu\n",
-                (unsigned long long)exporter_count_dropped());
+    buf_format(out, PREFIX "spans_dropped_total %llu\n",
+               (unsigned long long)exporter_count_dropped());
     metrics_write_expiry(gate, out);
 }

@@ -5,7 +5,6 @@
 #include <stdio.h>
 
 #include "common/clock.h"
-#include "tools/text.h"
 
 #define PREFIX "quorder_relay_"
 
@@ -82,20 +81,20 @@ metrics_write(void *context, struct buf *out)
     const struct relay *relay = context;
     for (size_t i = 0; i < COUNTER_COUNT; i++) {
         monitor_describe(out, PREFIX, counter_texts[i].name, "counter", counter_texts[i].help);
-        text_format(out, PREFIX "%s{name=\"%s\"} %" PRIu64 "\n", counter_texts[i].name, relay->name,
-                    atomic_load(&counters[i]));
+        buf_format(out, PREFIX "%s{name=\"%s\"} %" PRIu64 "\n", counter_texts[i].name, relay->name,
+                   atomic_load(&counters[i]));
     }
     monitor_describe(out, PREFIX, "stalled_seconds", "gauge",
                      "Time since the relay last finished work, or found that it has none.");
-    text_format(out, PREFIX "stalled_seconds{name=\"%s\"} %.3f\n", relay->name,
-                (double)stalled_us() / 1e6);
+    buf_format(out, PREFIX "stalled_seconds{name=\"%s\"} %.3f\n", relay->name,
+               (double)stalled_us() / 1e6);
     monitor_describe(
         out, PREFIX, "waiting", "gauge",
         "1 while the relay waits for the cluster, a stopped consumer, or its broker or "
         "database.");
     for (unsigned i = 0; i < WAITS_COUNT; i++) {
-        text_format(out, PREFIX "waiting{name=\"%s\",reason=\"%s\"} %d\n", relay->name,
-                    wait_labels[i], is_waiting_for(i));
+        buf_format(out, PREFIX "waiting{name=\"%s\",reason=\"%s\"} %d\n", relay->name,
+                   wait_labels[i], is_waiting_for(i));
     }
 }
 

@@ -2,7 +2,6 @@
 #include "tables/bounds.h"
 
 #include "machine/outline.h"
-#include "tools/text.h"
 #include "tools/times.h"
 
 static json_t *
@@ -52,11 +51,11 @@ put_number(struct buf *out, enum machine_type type, json_t *number)
     char time[TIME_TEXT_SIZE];
     if (type == MACHINE_TIMESTAMP) {
         time_to_short_text(json_integer_value(number), time);
-        text_format(out, "%s", time);
+        buf_format(out, "%s", time);
     } else if (json_is_integer(number)) {
-        text_format(out, "%lld", (long long)json_integer_value(number));
+        buf_format(out, "%lld", (long long)json_integer_value(number));
     } else {
-        text_format(out, "%.15g", json_real_value(number));
+        buf_format(out, "%.15g", json_real_value(number));
     }
 }
 
@@ -71,14 +70,14 @@ put_refused_value(struct buf *out, enum machine_type type, json_t *value, json_t
     const char *name = NULL;
     json_t *count = NULL;
     if (is_beyond(value, bound, is_max)) {
-        text_format(out, ", not ");
+        buf_format(out, ", not ");
         put_number(out, type, value);
     }
     json_object_foreach(value, name, count)
     {
         json_t *most = json_is_object(bound) ? json_object_get(bound, name) : bound;
         if (is_beyond(count, most, is_max)) {
-            text_format(out, ", not %s=%lld", name, (long long)json_integer_value(count));
+            buf_format(out, ", not %s=%lld", name, (long long)json_integer_value(count));
             return;
         }
     }
@@ -96,16 +95,16 @@ bounds_explain(struct buf *out, const struct machine *machine, uint16_t attribut
     const char *words = type == MACHINE_TIMESTAMP ? (is_max ? "no later than" : "no earlier than")
                                                   : (is_max ? "at most" : "at least");
     json_t *value = get_bound_value(machine, attribute, bound, given);
-    text_format(out, "`%.*s` must be %s ", BYTES_FORMAT(machine_attribute_name(machine, attribute)),
-                words);
+    buf_format(out, "`%.*s` must be %s ", BYTES_FORMAT(machine_attribute_name(machine, attribute)),
+               words);
     if (bound.attribute >= 0) {
-        text_format(out, "`%.*s`",
-                    BYTES_FORMAT(machine_attribute_name(machine, (uint16_t)bound.attribute)));
+        buf_format(out, "`%.*s`",
+                   BYTES_FORMAT(machine_attribute_name(machine, (uint16_t)bound.attribute)));
     }
     if (json_is_number(value)) {
-        text_format(out, "%s", bound.attribute >= 0 ? " (" : "");
+        buf_format(out, "%s", bound.attribute >= 0 ? " (" : "");
         put_number(out, type, value);
-        text_format(out, "%s", bound.attribute >= 0 ? ")" : "");
+        buf_format(out, "%s", bound.attribute >= 0 ? ")" : "");
     }
     put_refused_value(out, type, given_value(machine, attribute, given), value, is_max);
     json_decref(value);
@@ -117,8 +116,8 @@ bounds_put_enum(struct buf *out, const struct machine *machine, uint16_t attribu
     uint32_t count = machine_enum_count(machine, attribute);
     for (uint32_t i = 0; i < count; i++) {
         const char *separator = i == 0 ? "" : i + 1 == count ? " or " : ", ";
-        text_format(out, "%s%.*s", separator,
-                    BYTES_FORMAT(machine_enum_value(machine, attribute, i)));
+        buf_format(out, "%s%.*s", separator,
+                   BYTES_FORMAT(machine_enum_value(machine, attribute, i)));
     }
 }
 

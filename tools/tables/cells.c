@@ -320,18 +320,18 @@ reject_decimals(const struct records *records, struct record *record, uint32_t c
     bool is_whole = decimals == &records->survey->money[column];
     struct buf remedy = {0}, rest = {0};
     if (!records->options->rows_are_resources) {
-        text_format(&rest, "%s%s=%.*s", suggest_factor(records, field), field->is_sum ? "+" : "",
-                    BYTES_FORMAT(name));
+        buf_format(&rest, "%s%s=%.*s", suggest_factor(records, field), field->is_sum ? "+" : "",
+                   BYTES_FORMAT(name));
         if (field->has_name) {
-            text_format(&rest, "[%.*s]", BYTES_FORMAT(csv_title(records->csv, field->name_source)));
+            buf_format(&rest, "[%.*s]", BYTES_FORMAT(csv_title(records->csv, field->name_source)));
         }
         buf_put_u8(&rest, '\0');
-        text_format(&remedy, "; convert all of them with --map ");
+        buf_format(&remedy, "; convert all of them with --map ");
         records_put_word(&remedy, title, (const char *)rest.data);
         if (is_whole) {
-            text_format(&remedy, ", or %s",
-                        is_money(records, field) ? "write only digits if they are minor units"
-                                                 : "keep them unchanged with --decimal-mark");
+            buf_format(&remedy, ", or %s",
+                       is_money(records, field) ? "write only digits if they are minor units"
+                                                : "keep them unchanged with --decimal-mark");
         }
     }
     (void)record_reject(

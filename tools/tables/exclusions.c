@@ -46,12 +46,12 @@ exclusions_add_id(struct exclusions *exclusions, struct bytes id, bool is_select
         return;
     }
     if (++result->split <= SPLIT_LISTED_MAX) {
-        text_format(&result->split_names, "%s'", result->split > 1 ? ", " : "");
+        buf_format(&result->split_names, "%s'", result->split > 1 ? ", " : "");
         text_show(&result->split_names, bytes_text(key));
-        text_format(&result->split_names, "' (line %llu)",
-                    (unsigned long long)seen_find(&exclusions->excluded, key));
+        buf_format(&result->split_names, "' (line %llu)",
+                   (unsigned long long)seen_find(&exclusions->excluded, key));
     } else if (result->split == SPLIT_LISTED_MAX + 1) {
-        text_format(&result->split_names, " and more");
+        buf_format(&result->split_names, " and more");
     }
 }
 

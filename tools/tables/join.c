@@ -10,7 +10,6 @@
 #include "records_state.h"
 #include "tables/counts.h"
 #include "tools/json.h"
-#include "tools/text.h"
 
 /* Returns a + b, or NULL if the sum is too large. `a` may be NULL. */
 static json_t *
@@ -136,10 +135,10 @@ reject_item_column(const struct records *records, struct record *record, uint16_
     const struct field *field = find_field(records, attribute);
     struct buf remedy = {0};
     if (field_is_number(records->machine, field) && !field->has_name) {
-        text_format(&remedy, "add up the items with --map ");
+        buf_format(&remedy, "add up the items with --map ");
         records_put_sum_map(records, attribute, &remedy);
     } else {
-        text_format(&remedy, "correct these lines, or do not import the column");
+        buf_format(&remedy, "correct these lines, or do not import the column");
     }
     (void)record_reject(
         record, "lines %llu and %llu of %s order have different values of `%.*s`%s; %.*s",

@@ -60,7 +60,7 @@ reject_state(const struct records *records, struct record *record, struct bytes 
 {
     struct buf states = {0}, option = {0};
     for (uint16_t i = 0; i < machine_state_count(records->machine); i++) {
-        text_format(&states, "%s%s", i > 0 ? ", " : "", records->states[i]);
+        buf_format(&states, "%s%s", i > 0 ? ", " : "", records->states[i]);
     }
     if (records->options->columns_are_fixed) {
         (void)record_reject(record, "'%s' has no state '%.*s', only %.*s", records->machine_name,

@@ -110,14 +110,14 @@ put_keys(struct buf *out, json_t *object, size_t limit)
     json_object_foreach(object, key, unused)
     {
         if (count == limit) {
-            text_format(out, " and more");
+            buf_format(out, " and more");
             return;
         }
-        text_format(out, "%s'", count++ > 0 ? ", " : "");
+        buf_format(out, "%s'", count++ > 0 ? ", " : "");
         text_show(out, bytes_make(key, strnlen(key, VALUE_SIZE_SHOWN)));
         buf_put_u8(out, '\'');
     }
-    text_format(out, "%s", count == 0 ? "no values" : "");
+    buf_format(out, "%s", count == 0 ? "no values" : "");
 }
 
 static void
@@ -159,7 +159,7 @@ warn_no_match(const struct records *records)
     struct buf text = {0};
     for (uint32_t i = 0; i < records->selection.count; i++) {
         const char *name = records->selection.conditions[i].name;
-        text_format(&text, "; '%s' has ", name);
+        buf_format(&text, "; '%s' has ", name);
         put_values(&text, records, name);
     }
     fprintf(stderr, "warning: no row matches --where%.*s.\n", BYTES_FORMAT(text));
@@ -373,9 +373,9 @@ check_status(const struct records *records, json_t *titles)
     }
     struct buf text = {0};
     put_values(&text, records, title);
-    text_format(&text, ". Select the successful rows with --where ");
+    buf_format(&text, ". Select the successful rows with --where ");
     records_put_word(&text, bytes_text(title), "=VALUE");
-    text_format(&text, ", or all rows with --map ");
+    buf_format(&text, ", or all rows with --map ");
     records_put_word(&text, bytes_text(title), "=");
     fprintf(stderr, "%s: %s '%s', which has %.*s.\n",
             options->rows_are_creations ? options->program : "warning",

@@ -188,8 +188,8 @@ put_map_of_id(const struct records *records, struct buf *out)
             csv_title(records->csv, column).size == 0)) {
         column++;
     }
-    text_format(&map, "%.*s=%s", BYTES_FORMAT(csv_title(records->csv, column)),
-                records->columns.id_name);
+    buf_format(&map, "%.*s=%s", BYTES_FORMAT(csv_title(records->csv, column)),
+               records->columns.id_name);
     buf_put_u8(&map, '\0');
     text_quote(out, (const char *)map.data);
     buf_free(&map);
@@ -209,8 +209,8 @@ has_required_columns(const struct records *records)
     }
     const char *second = needs_ids ? options->request_id_column : "state";
     struct buf text = {0};
-    text_format(&text, "%s: '%s' has no column '%s', only ", options->program, options->path,
-                has_id ? second : records->columns.id_name);
+    buf_format(&text, "%s: '%s' has no column '%s', only ", options->program, options->path,
+               has_id ? second : records->columns.id_name);
     for (uint32_t i = 0; i < csv_columns_count(records->csv); i++) {
         struct bytes title = csv_title(records->csv, i);
         buf_append(&text, ", ", i > 0 ? 2 : 0);
@@ -218,16 +218,16 @@ has_required_columns(const struct records *records)
                   bytes_make(title.data, title.size < TITLE_SHOWN ? title.size : TITLE_SHOWN));
     }
     if (has_id && needs_ids) {
-        text_format(&text, ". Correct --request-id-column");
+        buf_format(&text, ". Correct --request-id-column");
     } else if (has_id) {
-        text_format(&text, ". Name the column of the state with --map COLUMN=state, or give all "
-                           "orders one state with --state STATE");
+        buf_format(&text, ". Name the column of the state with --map COLUMN=state, or give all "
+                          "orders one state with --state STATE");
         if (options->rows_are_steps) {
-            text_format(&text, ". For payments, use --event and --request-id-column instead");
+            buf_format(&text, ". For payments, use --event and --request-id-column instead");
         }
     } else {
-        text_format(&text, ". Name the column of the %s, for example with --map ",
-                    records->columns.id_name);
+        buf_format(&text, ". Name the column of the %s, for example with --map ",
+                   records->columns.id_name);
         put_map_of_id(records, &text);
     }
     fprintf(stderr, "%.*s.\n", BYTES_FORMAT(text));

@@ -6,7 +6,6 @@ import re
 import shlex
 import signal
 import subprocess
-import sys
 
 import harness
 from harness import BUILD, ROOT
@@ -48,16 +47,15 @@ def script_of(steps, results):
 
 def prepare(cluster):
     """Creates the reader's folder. Returns it, and the reader's environment."""
-    folder, programs = cluster.directory / "page", cluster.directory / "bin"
-    for path in (folder / "build", cluster.directory / "node_modules", programs):
+    folder = cluster.directory / "page"
+    for path in (folder / "build", cluster.directory / "node_modules"):
         path.mkdir(parents=True)
     (folder / "cluster").symlink_to(ROOT / "cluster")
     (folder / "build" / "release").symlink_to(BUILD)
     (cluster.directory / "node_modules" / "quorder").symlink_to(ROOT / "src" / "client" / "node")
     (cluster.directory / "package.json").write_text("{}")  # Hides the package.json of the repository.
-    (programs / "python3").symlink_to(sys.executable)
     environment = {name: value for name, value in os.environ.items() if not name.startswith("QUORDER_")}
-    path = [programs, *(BUILD / name for name in PROGRAMS), os.environ["PATH"]]
+    path = [*(BUILD / name for name in PROGRAMS), os.environ["PATH"]]
     return folder, dict(environment, PATH=os.pathsep.join(map(str, path)),
                         QUORDER_ENDPOINTS=cluster.address(1),
                         PYTHONPATH=str(ROOT / "src" / "client" / "python"), PYTHONUNBUFFERED="1",

@@ -9,7 +9,6 @@
 #include "gate_limits.h"
 #include "http/footprint.h"
 #include "tools/json.h"
-#include "tools/text.h"
 
 static const char *const values[] = {"{}",
                                      "[]",
@@ -52,9 +51,9 @@ repeat_value(const char *value, size_t count, bool has_keys)
     buf_put_u8(&text, has_keys ? '{' : '[');
     for (size_t i = 0; i < count; i++) {
         if (has_keys) {
-            text_format(&text, "\"%zx\":", i);
+            buf_format(&text, "\"%zx\":", i);
         }
-        text_format(&text, "%s,", value);
+        buf_format(&text, "%s,", value);
     }
     text.data[text.size - 1] = has_keys ? '}' : ']';
     return text;
@@ -82,7 +81,7 @@ bounds_the_parser(void **state)
             check_bound(repeat_value(values[i], count + 1, true));
         }
         struct buf text = {0};
-        text_format(&text, "{\"%*s\":0}", (int)count, "");
+        buf_format(&text, "{\"%*s\":0}", (int)count, "");
         check_bound(text);
     }
 }

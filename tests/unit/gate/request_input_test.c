@@ -20,7 +20,6 @@
 #include "http/url.h"
 #include "routes.h"
 #include "session.h"
-#include "tools/text.h"
 
 enum { ROUNDS = SEED_ROUNDS(5000), COOKIES = 5, COOKIE_BYTES_MAX = 4096 };
 
@@ -126,7 +125,7 @@ put_encoded(struct buf *out, const char *text)
         if (seed_below(&prng, 2) == 0 && (*at == ' ' || (isgraph(*at) && !strchr("%&+#", *at)))) {
             buf_put_u8(out, *at == ' ' ? '+' : *at);
         } else {
-            text_format(out, seed_below(&prng, 2) == 0 ? "%%%02x" : "%%%02X", *at);
+            buf_format(out, seed_below(&prng, 2) == 0 ? "%%%02x" : "%%%02X", *at);
         }
     }
 }
@@ -141,10 +140,10 @@ queries_arrive_unchanged(void **state)
         json_int_t seq = (json_int_t)(seed_next(&prng) >> (1 + seed_below(&prng, 63)));
         json_t *want = json_pack("{sI s[ii] s[]}", "from_seq", seq, "shard", 1, 0, "id");
         buf_clear(&query);
-        text_format(&query, "from_seq=%lld&shard=1,0", seq);
+        buf_format(&query, "from_seq=%lld&shard=1,0", seq);
         for (uint64_t left = 1 + seed_below(&prng, 3); left > 0; left--) {
             json_add(json_object_get(want, "id"), json_string(generate_text(&prng, 6, &text)));
-            text_format(&query, "&id=");
+            buf_format(&query, "&id=");
             put_encoded(&query, (const char *)text.data);
         }
         (void)generate_damage(&prng, buf_bytes(&query), "%&=,+-0fx\xc3", &damaged);
@@ -225,7 +224,7 @@ entity_tags_follow_their_grammar(void **state)
     for (uint32_t round = 0; round < ROUNDS; round++) {
         unsigned long long strong = 2 + (seed_next(&prng) >> (1 + seed_below(&prng, 63)));
         buf_clear(&text);
-        text_format(&text, "W/\"1\", \"%llu\",\"x\"", strong);
+        buf_format(&text, "W/\"1\", \"%llu\",\"x\"", strong);
         const char *input = generate_damage(&prng, buf_bytes(&text), "W/\", *0", &damaged);
         assert_int_equal(etags_read(input, &etags), regexec(&valid, input, 0, NULL, 0) == 0);
         buf_put_u8(&text, 0);

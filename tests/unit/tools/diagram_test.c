@@ -9,7 +9,6 @@
 #include "diagrams/diagram.h"
 #include "support/seed.h"
 #include "tools/picture.h"
-#include "tools/text.h"
 #include "unit/machine/support.h"
 
 /* Returns the definition of a diagram without its first comment, the hint about attributes, and
@@ -199,7 +198,7 @@ static void
 add_lines(struct buf *out, uint32_t count, const char *before, const char *after)
 {
     for (uint32_t i = 0; i < count; i++) {
-        text_format(out, "%s%u%s\n", before, i, after);
+        buf_format(out, "%s%u%s\n", before, i, after);
     }
 }
 
@@ -219,9 +218,9 @@ rejects_too_many_open_arrows(void **state)
 {
     (void)state;
     struct buf text = {0};
-    text_format(&text, "@startuml\nstart\n:A;\nswitch (x)\n");
+    buf_format(&text, "@startuml\nstart\n:A;\nswitch (x)\n");
     add_lines(&text, 65, "case (c", ")\n:B;");
-    text_format(&text, "endswitch\n:C;\n@enduml\n");
+    buf_format(&text, "endswitch\n:C;\n@enduml\n");
     assert_too_large(&text);
 }
 
@@ -231,9 +230,9 @@ rejects_too_many_steps(void **state)
 {
     (void)state;
     struct buf text = {0};
-    text_format(&text, "stateDiagram\n[*] --> C\nstate C {\n");
+    buf_format(&text, "stateDiagram\n[*] --> C\nstate C {\n");
     add_lines(&text, 60, "A --> S", "");
-    text_format(&text, "}\n");
+    buf_format(&text, "}\n");
     add_lines(&text, 70, "C --> D: e", "");
     assert_too_large(&text);
 }
@@ -243,11 +242,11 @@ rejects_deep_nesting(void **state)
 {
     (void)state;
     struct buf text = {0};
-    text_format(&text, "stateDiagram\n");
+    buf_format(&text, "stateDiagram\n");
     add_lines(&text, 17, "state C", " {");
-    text_format(&text, "A --> B\n");
+    buf_format(&text, "A --> B\n");
     assert_too_large(&text);
-    text_format(&text, "@startuml\n(*) --> A\n");
+    buf_format(&text, "@startuml\n(*) --> A\n");
     add_lines(&text, 17, "if \"q", "\" then\n--> B");
     assert_too_large(&text);
 }
@@ -257,7 +256,7 @@ keeps_all_arrows_from_the_start(void **state)
 {
     (void)state;
     struct buf text = {0};
-    text_format(&text, "stateDiagram\n");
+    buf_format(&text, "stateDiagram\n");
     add_lines(&text, 17, "[*] --> S", "");
     buf_put_u8(&text, 0);
     char *definition = imported((const char *)text.data);

@@ -11,7 +11,6 @@
 #include "tables/bounds.h"
 #include "tables/counts.h"
 #include "tables/typed.h"
-#include "tools/text.h"
 
 const struct machine *
 hint_subject_machine(struct machine_cache *cache)
@@ -48,7 +47,7 @@ put_similar_name(struct buf *out, const struct machine *machine, const char *typ
         nearest_try(&nearest, name(machine, i));
     }
     if (nearest.name.data != NULL) {
-        text_format(out, "; did you mean `%.*s`?", BYTES_FORMAT(nearest.name));
+        buf_format(out, "; did you mean `%.*s`?", BYTES_FORMAT(nearest.name));
     }
     return nearest.name.data != NULL;
 }
@@ -66,7 +65,7 @@ static void
 explain_event(const struct machine *machine, const char *event, struct buf *out)
 {
     if (machine_event_find(machine, bytes_text(event)) < 0) {
-        text_format(out, "`%.*s` has no event `%s`", BYTES_FORMAT(machine_name(machine)), event);
+        buf_format(out, "`%.*s` has no event `%s`", BYTES_FORMAT(machine_name(machine)), event);
         (void)put_similar_name(out, machine, event, machine_event_count(machine),
                                machine_event_name);
     }
@@ -76,12 +75,12 @@ static void
 explain_state(const struct machine *machine, const char *state, struct buf *out)
 {
     if (state != NULL && machine_state_find(machine, bytes_text(state)) < 0) {
-        text_format(out, "`%.*s` has no state `%s`", BYTES_FORMAT(machine_name(machine)), state);
+        buf_format(out, "`%.*s` has no state `%s`", BYTES_FORMAT(machine_name(machine)), state);
         bool is_done =
             put_similar_name(out, machine, state, machine_state_count(machine), machine_state_name);
         for (uint16_t i = 0; !is_done && i < machine_state_count(machine); i++) {
-            text_format(out, "%s%.*s", i == 0 ? ", only " : ", ",
-                        BYTES_FORMAT(machine_state_name(machine, i)));
+            buf_format(out, "%s%.*s", i == 0 ? ", only " : ", ",
+                       BYTES_FORMAT(machine_state_name(machine, i)));
         }
     }
 }
@@ -99,8 +98,8 @@ explain_machine(struct ctl *ctl, struct buf *out)
         nearest_try(&nearest, bytes_text(machines[i].machine));
     }
     if (nearest.name.data != NULL) {
-        text_format(out, "there is no machine '%s'; did you mean '%.*s'?", ctl->subject_machine,
-                    BYTES_FORMAT(nearest.name));
+        buf_format(out, "there is no machine '%s'; did you mean '%.*s'?", ctl->subject_machine,
+                   BYTES_FORMAT(nearest.name));
     }
     qo_result_free(result);
 }
@@ -127,12 +126,12 @@ hint_missing_attributes(const struct machine *machine, json_t *given, struct buf
             const char *separator = done == 0           ? "The attributes "
                                     : done + 1 == count ? " and "
                                                         : ", ";
-            text_format(out, "%s`%.*s`", separator,
-                        BYTES_FORMAT(machine_attribute_name(machine, i)));
+            buf_format(out, "%s`%.*s`", separator,
+                       BYTES_FORMAT(machine_attribute_name(machine, i)));
             done++;
         }
     }
-    text_format(out, "%s", done > 0 ? " are missing" : "");
+    buf_format(out, "%s", done > 0 ? " are missing" : "");
 }
 
 /* Finds the option -a that sets the attribute, and returns the part of its argument after the
@@ -165,23 +164,23 @@ explain_value(const struct ctl *ctl, const struct machine *machine, uint16_t att
     char why[VALUE_WHY_SIZE];
     json_t *counts = counts_is_type(type) ? json_object_get(ctl->brought, name_string) : NULL;
     if (counts_explain_limit(type, counts, why)) {
-        text_format(out, "`%s` %s", name_string, why);
+        buf_format(out, "`%s` %s", name_string, why);
         return;
     }
     if (json_object_size(counts) > QO_COUNTS_MAX) {
         return; /* The node's message has the limit. */
     }
-    text_format(out, "`%s` must be ", name_string);
+    buf_format(out, "`%s` must be ", name_string);
     if (!is_wrong_type) {
         bounds_put_enum(out, machine, attribute);
     } else {
-        text_format(out, "%s", counts_is_type(type) ? counts_example(type) : typed_name(type));
+        buf_format(out, "%s", counts_is_type(type) ? counts_example(type) : typed_name(type));
     }
     const char *given = find_given_value(ctl, name_string);
     if (given != NULL) {
         bool is_string = given[0] == '=';
-        text_format(out, ", not %s%s", is_string && is_wrong_type ? "the string " : "",
-                    given + (is_string ? 1 : 2));
+        buf_format(out, ", not %s%s", is_string && is_wrong_type ? "the string " : "",
+                   given + (is_string ? 1 : 2));
     }
 }
 
@@ -191,8 +190,8 @@ explain_attribute(struct ctl *ctl, const struct machine *machine, const struct q
 {
     int32_t attribute = machine_attribute_find(machine, bytes_text(failure->attribute));
     if (attribute < 0) {
-        text_format(out, "`%.*s` has no attribute `%s`", BYTES_FORMAT(machine_name(machine)),
-                    failure->attribute);
+        buf_format(out, "`%.*s` has no attribute `%s`", BYTES_FORMAT(machine_name(machine)),
+                   failure->attribute);
         put_similar_name(out, machine, failure->attribute, machine_attribute_count(machine),
                          machine_attribute_name);
     } else if (strcmp(failure->why, "enum") == 0 || strcmp(failure->why, "type") == 0) {
@@ -224,17 +223,17 @@ explain_index(const struct ctl *ctl, const struct machine *machine, struct buf *
 {
     uint32_t count = 0;
     bool is_by = is_by_unindexed(ctl, machine);
-    text_format(out, "%s attribute of `%.*s`: ",
-                is_by ? "--by requires an indexed" : "--match requires an indexed or unique",
-                BYTES_FORMAT(machine_name(machine)));
+    buf_format(out, "%s attribute of `%.*s`: ",
+               is_by ? "--by requires an indexed" : "--match requires an indexed or unique",
+               BYTES_FORMAT(machine_name(machine)));
     for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
         if (machine_attribute_indexed(machine, i) ||
             (!is_by && machine_attribute_unique(machine, i))) {
-            text_format(out, "%s`%.*s`", count++ == 0 ? "" : ", ",
-                        BYTES_FORMAT(machine_attribute_name(machine, i)));
+            buf_format(out, "%s`%.*s`", count++ == 0 ? "" : ", ",
+                       BYTES_FORMAT(machine_attribute_name(machine, i)));
         }
     }
-    text_format(out, "%s", count == 0 ? "it has none" : "");
+    buf_format(out, "%s", count == 0 ? "it has none" : "");
 }
 
 /* -- Failures -------------------------------------------------------------------------------- */
@@ -243,9 +242,9 @@ explain_index(const struct ctl *ctl, const struct machine *machine, struct buf *
 static void
 explain_codes(struct buf *out)
 {
-    text_format(out, "--code must be one of");
+    buf_format(out, "--code must be one of");
     for (int code = QO_CODE_NOT_FOUND; code <= QO_CODE_INSUFFICIENT; code++) {
-        text_format(out, " %s", qo_code_name((enum qo_code)code));
+        buf_format(out, " %s", qo_code_name((enum qo_code)code));
     }
 }
 

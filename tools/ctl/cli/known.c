@@ -8,7 +8,6 @@
 #include "machines/cache.h"
 #include "tools/json.h"
 #include "tools/results.h"
-#include "tools/text.h"
 
 /* This file serves shell completion. The timeout is short, because the user has pressed Tab and is
  * waiting. */
@@ -115,7 +114,7 @@ print_resources_of(struct ctl *ctl, const char *kind)
     for (size_t i = 0; i < json_array_size(resources); i++) {
         const char *name = json_string_value(json_object_get(json_array_get(resources, i), "name"));
         struct buf whole = {0};
-        text_format(&whole, "%s/%s", kind, name != NULL ? name : "");
+        buf_format(&whole, "%s/%s", kind, name != NULL ? name : "");
         print_name(buf_bytes(&whole));
         buf_free(&whole);
     }

@@ -8,7 +8,6 @@
 
 #include "consumers/url.h"
 #include "tools/json.h"
-#include "tools/text.h"
 
 static bool
 is_unset(const json_t *value)
@@ -38,14 +37,14 @@ put_without_secrets(struct buf *out, const struct previous_field *field, json_t 
 {
     struct consumer_url url;
     if (is_unset(value)) {
-        text_format(out, "%s", field->unset != NULL ? field->unset : "none");
+        buf_format(out, "%s", field->unset != NULL ? field->unset : "none");
     } else if (field->kind == PREVIOUS_TOKENS) {
-        text_format(out, "%zu", json_array_size(value));
+        buf_format(out, "%zu", json_array_size(value));
     } else if (field->kind == PREVIOUS_URL && json_is_string(value) &&
                consumer_url_parse(bytes_text(json_string_value(value)), &url)) {
-        text_format(out, "%.*s%.*s/***", BYTES_FORMAT(url.scheme), BYTES_FORMAT(url.host_port));
+        buf_format(out, "%.*s%.*s/***", BYTES_FORMAT(url.scheme), BYTES_FORMAT(url.host_port));
     } else if (field->kind == PREVIOUS_URL || field->kind == PREVIOUS_HEADERS) {
-        text_format(out, "***");
+        buf_format(out, "***");
     } else {
         char *text = json_print(value, JSON_ENCODE_ANY);
         buf_append(out, text, strlen(text));
@@ -68,10 +67,10 @@ compare_value(struct comparison *comparison, const struct previous_field *field,
                     json_is_array(old) && json_is_array(now);
     json_t *dropped = are_sets ? missing_items(old, now) : NULL;
     if (are_sets ? json_array_size(dropped) > 0 : !json_equal(old, now)) {
-        text_format(out, "  %s%s%s: ", field->label, name[0] != '\0' ? " " : "", name);
+        buf_format(out, "  %s%s%s: ", field->label, name[0] != '\0' ? " " : "", name);
         put_without_secrets(out, field, old);
         if (comparison->has_after) {
-            text_format(out, " (%s ", are_sets ? "dropped" : "now");
+            buf_format(out, " (%s ", are_sets ? "dropped" : "now");
             put_without_secrets(out, field, are_sets ? dropped : now);
             buf_put_u8(out, ')');
         }

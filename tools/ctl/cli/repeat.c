@@ -15,7 +15,7 @@ repeat_put_command(const struct ctl *ctl, const char *request_id, struct buf *ou
         }
         text_quote(out, ctl->line[i]);
         if (i == 0 && !ctl->given[KEY_REQUEST_ID] && request_id != NULL) {
-            text_format(out, " --request-id ");
+            buf_format(out, " --request-id ");
             text_quote(out, request_id);
         }
     }

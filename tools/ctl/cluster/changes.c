@@ -23,7 +23,6 @@
 #include "commands.h"
 #include "common/clock.h"
 #include "tools/json.h"
-#include "tools/text.h"
 
 enum {
     /* Time limit of one request, and interval of progress reports on a terminal. */
@@ -92,17 +91,17 @@ put_progress(const struct change *change, json_t *members, struct buf *out)
     json_int_t id = json_integer_value(json_object_get(member, "id"));
     json_t *lag = json_object_get(member, "lag");
     if (member == NULL && change->address != NULL) {
-        text_format(out, "no member has joined at %s yet (quorderd join)", change->address);
+        buf_format(out, "no member has joined at %s yet (quorderd join)", change->address);
     } else if (members_describe_fetch(member, out)) {
         return;
     } else if (role != NULL && strcmp(role, "spare") == 0) {
-        text_format(out, "member %" JSON_INTEGER_FORMAT " has no data yet", id);
+        buf_format(out, "member %" JSON_INTEGER_FORMAT " has no data yet", id);
     } else if (json_is_integer(lag) && json_integer_value(lag) > 0) {
-        text_format(out,
-                    "member %" JSON_INTEGER_FORMAT " is %" JSON_INTEGER_FORMAT " entries behind",
-                    id, json_integer_value(lag));
+        buf_format(out,
+                   "member %" JSON_INTEGER_FORMAT " is %" JSON_INTEGER_FORMAT " entries behind", id,
+                   json_integer_value(lag));
     } else {
-        text_format(out, "the change is not committed yet");
+        buf_format(out, "the change is not committed yet");
     }
 }
 

@@ -16,7 +16,6 @@
 #include "consumers/consumers.h"
 #include "tools/json.h"
 #include "tools/results.h"
-#include "tools/text.h"
 
 enum { PING_TIMEOUT_MS = 2000 };
 
@@ -50,8 +49,8 @@ put_restored_consumers(struct ctl *ctl, struct buf *names)
         {
             const char *stopped = json_string_value(json_object_get(consumer, "stopped"));
             if (stopped != NULL && strcmp(stopped, "restored") == 0) {
-                text_format(names, "%s%s", count++ == 0 ? "" : ", ",
-                            json_string_value(json_object_get(consumer, "name")));
+                buf_format(names, "%s%s", count++ == 0 ? "" : ", ",
+                           json_string_value(json_object_get(consumer, "name")));
             }
         }
         json_decref(page);
@@ -72,7 +71,7 @@ add_differences(json_t *answers, struct status *status)
     if (clauses.size > 0) {
         if (status->is_healthy) {
             buf_clear(&status->health);
-            text_format(&status->health, "degraded: responses may be wrong");
+            buf_format(&status->health, "degraded: responses may be wrong");
         }
         buf_append(&status->health, clauses.data, clauses.size);
         status->is_healthy = false;
@@ -94,10 +93,10 @@ add_low_level(struct status *status)
     if (status->is_healthy) {
         buf_clear(&status->health);
     }
-    text_format(&status->health,
-                "%slevel too low: nodes of this release serve no clients below level %d; start a "
-                "majority with this release, or run `cluster upgrade` if the others run 0.9.0",
-                status->is_healthy ? "" : "; ", (int)LEVEL_FLOOR);
+    buf_format(&status->health,
+               "%slevel too low: nodes of this release serve no clients below level %d; start a "
+               "majority with this release, or run `cluster upgrade` if the others run 0.9.0",
+               status->is_healthy ? "" : "; ", (int)LEVEL_FLOOR);
     status->is_healthy = false;
 }
 
@@ -112,8 +111,8 @@ describe_health(struct ctl *ctl, json_t *answers, struct status *status)
     status->is_healthy = health_describe(status->members, leader, &status->health);
     if (view_is_stalled(ctl, status->newest)) {
         buf_clear(&status->health);
-        text_format(&status->health, "stalled: no majority stores new entries, so writes time out; "
-                                     "check the disks of the voters");
+        buf_format(&status->health, "stalled: no majority stores new entries, so writes time out; "
+                                    "check the disks of the voters");
         status->is_healthy = false;
     }
     add_differences(answers, status);
@@ -122,20 +121,19 @@ describe_health(struct ctl *ctl, json_t *answers, struct status *status)
         return;
     }
     if (json_object_get(status->newest, "closed") != NULL) {
-        text_format(&status->health,
-                    "; but the cluster is closed to clients, until `cluster open`");
+        buf_format(&status->health, "; but the cluster is closed to clients, until `cluster open`");
         status->has_warning = true;
         return;
     }
     status->has_warning = is_shown && leader != NULL && put_restored_consumers(ctl, &names) > 0;
     if (status->has_warning) {
-        text_format(&status->health,
-                    "; but a restore has stopped these consumers until `consumer start`: %.*s",
-                    BYTES_FORMAT(names));
+        buf_format(&status->health,
+                   "; but a restore has stopped these consumers until `consumer start`: %.*s",
+                   BYTES_FORMAT(names));
     }
     if (json_is_true(json_object_get(status->newest, "timeouts_paused"))) {
-        text_format(&status->health, "; %s all timeouts are paused, until `timeouts resume`",
-                    status->has_warning ? "and" : "but");
+        buf_format(&status->health, "; %s all timeouts are paused, until `timeouts resume`",
+                   status->has_warning ? "and" : "but");
         status->has_warning = true;
     }
     buf_free(&names);
@@ -147,10 +145,10 @@ add_time_ahead(struct status *status)
 {
     json_int_t ahead_ms = json_integer_at(status->newest, "time_ahead_ms");
     if (ahead_ms > CLOCK_JUMP_US / 1000) {
-        text_format(&status->health,
-                    "; %s the cluster's time is %.1f hours ahead of the clocks, so deadlines "
-                    "expire early: see \"Clock jumps\" in docs/operate/troubleshooting.md",
-                    status->has_warning ? "and" : "but", (double)ahead_ms / 3600000);
+        buf_format(&status->health,
+                   "; %s the cluster's time is %.1f hours ahead of the clocks, so deadlines "
+                   "expire early: see \"Clock jumps\" in docs/operate/troubleshooting.md",
+                   status->has_warning ? "and" : "but", (double)ahead_ms / 3600000);
         status->has_warning = true;
     }
 }

@@ -12,7 +12,6 @@
 #include "commands.h"
 #include "tools/json.h"
 #include "tools/results.h"
-#include "tools/text.h"
 
 /* Asks `node` for its status. If `node` is NULL, asks the node that the option --node names, or any
  * node if the option is not given. */
@@ -146,10 +145,10 @@ members_describe_fetch(json_t *member, struct buf *out)
     size_to_text(fetched, fetched_text);
     size_to_text(total, total_text);
     size_to_text(rate, rate_text);
-    text_format(out, "member %lld is fetching a snapshot: %s of %s, %s/s",
-                json_integer_at(member, "id"), fetched_text, total_text, rate_text);
+    buf_format(out, "member %lld is fetching a snapshot: %s of %s, %s/s",
+               json_integer_at(member, "id"), fetched_text, total_text, rate_text);
     if (rate > 0) {
-        text_format(out, ", %" PRId64 " s left", (total - fetched + rate - 1) / rate);
+        buf_format(out, ", %" PRId64 " s left", (total - fetched + rate - 1) / rate);
     }
     return true;
 }

@@ -148,7 +148,7 @@ print_replay_command(const struct ctl *ctl, uint64_t seq)
         const char *word = ctl->line[i];
         buf_put_u8(&line, ' ');
         if (word != ctl->arguments[0] && is_position_option(word)) {
-            text_format(&line, "--from-seq %" PRIu64, seq);
+            buf_format(&line, "--from-seq %" PRIu64, seq);
             i += strchr(word, '=') == NULL;
         } else {
             text_quote(&line, word == verb ? "replay" : word);

@@ -14,7 +14,6 @@
 #include "tables/sizes.h"
 #include "tools/json.h"
 #include "tools/results.h"
-#include "tools/text.h"
 
 /* The search for a plan builds a tree. Each node (struct node) is a state together with a path of
  * events that leads into it. An event *brings* an attribute if its request contains the attribute.
@@ -293,12 +292,12 @@ put_missing(const struct search *search, const struct attribute_set *missing, st
     for (uint16_t i = 0; i < machine_attribute_count(search->machine); i++) {
         if (attribute_set_has(missing, i)) {
             const char *separator = done == 0 ? "" : done + 1 == count ? " and " : ", ";
-            text_format(out, "%s`%.*s`", separator,
-                        BYTES_FORMAT(machine_attribute_name(search->machine, i)));
+            buf_format(out, "%s`%.*s`", separator,
+                       BYTES_FORMAT(machine_attribute_name(search->machine, i)));
             done++;
         }
     }
-    text_format(out, count == 1 ? " is missing" : " are missing");
+    buf_format(out, count == 1 ? " is missing" : " are missing");
 }
 
 /* Appends "; it is needed to reach SENT (pay, send)", with the events of the path. */
@@ -306,14 +305,14 @@ static void
 put_path(const struct search *search, uint16_t wanted, const struct plan *plan, bool is_one,
          struct buf *out)
 {
-    text_format(out, "; %s needed to reach %.*s (", is_one ? "it is" : "they are",
-                BYTES_FORMAT(machine_state_name(search->machine, wanted)));
+    buf_format(out, "; %s needed to reach %.*s (", is_one ? "it is" : "they are",
+               BYTES_FORMAT(machine_state_name(search->machine, wanted)));
     for (uint32_t i = 1; i < plan->count; i++) {
-        text_format(
+        buf_format(
             out, "%s%.*s", i > 1 ? ", " : "",
             BYTES_FORMAT(machine_event_name(search->machine, (uint16_t)plan->steps[i].event)));
     }
-    text_format(out, ")");
+    buf_format(out, ")");
 }
 
 /* Returns whether every order must have these attributes, in any state. */
@@ -356,9 +355,9 @@ put_refused_value(const struct search *search, const struct machine_refusal *ref
     if (refusal->why == MACHINE_ENUM_VALUE) {
         json_t *given = json_object_getn(search->attributes, (const char *)refusal->attribute.data,
                                          refusal->attribute.size);
-        text_format(out, "`%.*s` must be ", BYTES_FORMAT(refusal->attribute));
+        buf_format(out, "`%.*s` must be ", BYTES_FORMAT(refusal->attribute));
         bounds_put_enum(out, search->machine, (uint16_t)attribute);
-        text_format(out, ", not %s", json_string_value(given));
+        buf_format(out, ", not %s", json_string_value(given));
     } else if (refusal->why == MACHINE_MIN || refusal->why == MACHINE_MAX) {
         bounds_explain(out, search->machine, (uint16_t)attribute, refusal->why == MACHINE_MAX,
                        search->attributes);
@@ -389,12 +388,12 @@ put_unaccepted(struct search *search, struct buf *out)
         if (attributes_find(step.held, name, &set)) {
             json_t *value = json_of_messagepack(set.value);
             char *shown = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT);
-            text_format(out, ": the creation sets `%.*s` to %s, and does not accept it",
-                        BYTES_FORMAT(name), shown);
+            buf_format(out, ": the creation sets `%.*s` to %s, and does not accept it",
+                       BYTES_FORMAT(name), shown);
             free(shown);
             json_decref(value);
         } else {
-            text_format(out, ": the creation does not accept `%.*s`", BYTES_FORMAT(name));
+            buf_format(out, ": the creation does not accept `%.*s`", BYTES_FORMAT(name));
         }
         return;
     }
@@ -415,7 +414,7 @@ explain_no_path(struct search *search, uint16_t wanted, struct plan *plan, char 
         bool is_one = count_set(&missing) == 1;
         put_missing(search, &missing, &text);
         if (plan->count == 1 || are_required(search, &missing)) {
-            text_format(&text, "; every order must have %s", is_one ? "it" : "them");
+            buf_format(&text, "; every order must have %s", is_one ? "it" : "them");
         } else {
             put_path(search, wanted, plan, is_one, &text);
         }
@@ -423,8 +422,8 @@ explain_no_path(struct search *search, uint16_t wanted, struct plan *plan, char 
         put_refused_value(search, &refusal, &text);
     }
     if (text.size == 0) {
-        text_format(&text, "no events lead to %.*s with these attributes",
-                    BYTES_FORMAT(machine_state_name(search->machine, wanted)));
+        buf_format(&text, "no events lead to %.*s with these attributes",
+                   BYTES_FORMAT(machine_state_name(search->machine, wanted)));
         put_unaccepted(search, &text);
     }
     (void)snprintf(why, PLAN_WHY_SIZE, "%.*s", BYTES_FORMAT(text));
@@ -496,18 +495,18 @@ explain_misplaced(const struct search *search, uint16_t state,
 {
     struct buf text = {0};
     if (refusal->why == MACHINE_MISSING) {
-        text_format(&text, "`%.*s` is missing; every order must have it",
-                    BYTES_FORMAT(refusal->attribute));
+        buf_format(&text, "`%.*s` is missing; every order must have it",
+                   BYTES_FORMAT(refusal->attribute));
     } else if (refusal->why == MACHINE_HAS) {
-        text_format(&text, "`%.*s` is missing; an order in %.*s must have it",
-                    BYTES_FORMAT(refusal->attribute),
-                    BYTES_FORMAT(machine_state_name(search->machine, state)));
+        buf_format(&text, "`%.*s` is missing; an order in %.*s must have it",
+                   BYTES_FORMAT(refusal->attribute),
+                   BYTES_FORMAT(machine_state_name(search->machine, state)));
     } else {
         put_refused_value(search, refusal, &text);
     }
     if (text.size == 0) {
-        text_format(&text, "`%.*s` %s", BYTES_FORMAT(refusal->attribute),
-                    machine_why_text(refusal->why));
+        buf_format(&text, "`%.*s` %s", BYTES_FORMAT(refusal->attribute),
+                   machine_why_text(refusal->why));
     }
     (void)snprintf(why, PLAN_WHY_SIZE, "%.*s", BYTES_FORMAT(text));
     buf_free(&text);

@@ -38,7 +38,7 @@ print_excluded_value(json_t *entry)
 {
     struct buf text = {0};
     text_show(&text, bytes_text(json_string_value(json_object_get(entry, "value"))));
-    text_format(&text, "' in '");
+    buf_format(&text, "' in '");
     text_show(&text, bytes_text(json_string_value(json_object_get(entry, "column"))));
     printf("  %lld excluded with '%.*s'\n", (long long)json_integer_at(entry, "rows"),
            BYTES_FORMAT(text));

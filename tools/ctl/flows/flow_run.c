@@ -14,7 +14,6 @@
 #include "tables/typed.h"
 #include "tools/json.h"
 #include "tools/table.h"
-#include "tools/text.h"
 #include "tools/times.h"
 #include "tools/yaml.h"
 #include "wire/request.h"
@@ -79,10 +78,10 @@ flow_run_add_machine(struct flow_run *run, const struct machine *machine, struct
     }
     for (; is_valid && version < machine_version(machine); version++) {
         struct buf unused = {0};
-        text_format(&unused,
-                    "machine: \"%.*s\"\nversion: %u\ninitial: NONE\nstates: {NONE: {final: true}}\n"
-                    "events: {}\n",
-                    BYTES_FORMAT(machine_name(machine)), version);
+        buf_format(&unused,
+                   "machine: \"%.*s\"\nversion: %u\ninitial: NONE\nstates: {NONE: {final: true}}\n"
+                   "events: {}\n",
+                   BYTES_FORMAT(machine_name(machine)), version);
         is_valid = rehearsal_put_machine(run->rehearsal, buf_bytes(&unused), error_out);
         buf_free(&unused);
     }
@@ -113,7 +112,7 @@ convert_value(const struct machine *machine, const char *name, json_t **value, s
 {
     char fault[VALUE_WHY_SIZE];
     if (!typed_convert(machine, name, value, fault)) {
-        text_format(why, "`%s` %s", name, fault);
+        buf_format(why, "`%s` %s", name, fault);
         return false;
     }
     return true;
@@ -280,10 +279,10 @@ are_equal(json_t *a, json_t *b)
 static void
 put_result(struct buf *out, bool is_refused, json_t *word, json_t *map)
 {
-    text_format(out, "%s%s", is_refused ? "!! " : "",
-                word != NULL ? json_string_value(word) : "nil");
+    buf_format(out, "%s%s", is_refused ? "!! " : "",
+               word != NULL ? json_string_value(word) : "nil");
     if (json_object_size(map) > 0) {
-        text_format(out, " ");
+        buf_format(out, " ");
         yaml_put_line(out, map);
     }
 }
@@ -318,8 +317,8 @@ check_names(const struct machine *machine, json_t *map, struct buf *why)
     json_object_foreach(map, name, value)
     {
         if (machine_attribute_find(machine, bytes_text(name)) < 0) {
-            text_format(why, "machine %.*s has no attribute `%s`",
-                        BYTES_FORMAT(machine_name(machine)), name);
+            buf_format(why, "machine %.*s has no attribute `%s`",
+                       BYTES_FORMAT(machine_name(machine)), name);
             return false;
         }
     }
@@ -347,9 +346,9 @@ compare_result(const struct flow_step *step, struct actual *actual, struct buf *
         typed_format_times(actual->machine, got);
     }
     if (!is_equal) {
-        text_format(why, "expected ");
+        buf_format(why, "expected ");
         put_result(why, step->is_refused, step->word, expected);
-        text_format(why, ", got ");
+        buf_format(why, ", got ");
         put_result(why, actual->is_refused, actual->word,
                    !has_same_word && actual->is_refused ? actual->map : got);
     }
@@ -381,13 +380,13 @@ run_event(struct flow_run *run, const struct flow_step *step, struct buf *why)
     bool is_equal = compare_result(step, &actual, why);
     const char *machine = json_string_value(json_object_get(step->params, "machine"));
     if (!is_equal && machine != NULL && find_machine(run, step->params) == NULL) {
-        text_format(why, "; add the file of %sthe machine `%s` to the command",
-                    json_object_get(step->params, "machine_version") != NULL ? "this version of "
-                                                                             : "",
-                    machine);
+        buf_format(why, "; add the file of %sthe machine `%s` to the command",
+                   json_object_get(step->params, "machine_version") != NULL ? "this version of "
+                                                                            : "",
+                   machine);
     } else if (!is_equal && strcmp(id, "never") == 0 && find_machine(run, step->params) == NULL) {
-        text_format(why, "; this line sends an event to the order `never`, but a rule has the form "
-                         "`never ID = STATE`");
+        buf_format(why, "; this line sends an event to the order `never`, but a rule has the form "
+                        "`never ID = STATE`");
     }
     actual_free(&actual);
     return is_equal;
@@ -400,7 +399,7 @@ run_put(struct flow_run *run, const struct flow_step *step, struct buf *why)
     if (send_step(run, step, &actual)) {
         return true;
     }
-    text_format(why, "got ");
+    buf_format(why, "got ");
     put_result(why, true, actual.word, actual.map);
     actual_free(&actual);
     return false;
@@ -425,8 +424,8 @@ run_wait(struct flow_run *run, int64_t span_us, struct buf *why)
         return true;
     }
     span_to_text(rehearsal_now(run->rehearsal) - begin, time);
-    text_format(why, "%u timeouts within %s: they follow each other forever",
-                REHEARSAL_TIMEOUTS_MAX, time);
+    buf_format(why, "%u timeouts within %s: they follow each other forever", REHEARSAL_TIMEOUTS_MAX,
+               time);
     return false;
 }
 
@@ -439,8 +438,8 @@ run_wait_until(struct flow_run *run, int64_t time_us, struct buf *why)
         return run_wait(run, span_us, why);
     }
     time_to_short_text(rehearsal_now(run->rehearsal), now);
-    text_format(why, "the date must be %s the flow's current time, %s",
-                span_us < 0 ? "at or after" : "at most 3650d after", now);
+    buf_format(why, "the date must be %s the flow's current time, %s",
+               span_us < 0 ? "at or after" : "at most 3650d after", now);
     return false;
 }
 
@@ -451,12 +450,12 @@ run_resource(struct flow_run *run, const struct flow_step *step, struct buf *why
     const char *kind = json_string_value(json_object_get(step->params, "kind"));
     const char *name = json_string_value(json_object_get(step->params, "name"));
     if (!rehearsal_resource(run->rehearsal, bytes_text(kind), bytes_text(name), &record)) {
-        text_format(why, "no machine uses resources of the kind `%s`", kind);
+        buf_format(why, "no machine uses resources of the kind `%s`", kind);
         return false;
     }
     int64_t free = record.capacity > record.held ? record.capacity - record.held : 0;
     if (free != step->number) {
-        text_format(why, "expected %lld free, got %lld", (long long)step->number, (long long)free);
+        buf_format(why, "expected %lld free, got %lld", (long long)step->number, (long long)free);
         return false;
     }
     return true;

@@ -59,7 +59,7 @@ put_field(struct buf *out, const char *before, json_t *loss, const char *key)
 {
     const char *text = json_string_value(json_object_get(loss, key));
     if (text != NULL) {
-        text_format(out, "%s", before);
+        buf_format(out, "%s", before);
         text_show(out, bytes_text(text));
     }
 }
@@ -70,9 +70,9 @@ put_loss(struct buf *out, const char *path, json_t *loss)
     json_int_t count = json_integer_value(json_object_get(loss, "count"));
     const char *code = json_string_value(json_object_get(loss, "code"));
     text_show(out, bytes_text(path));
-    text_format(out, ":%lld: warning: %lld lost effect%s",
-                json_integer_value(json_object_get(loss, "line")), count,
-                count == 1 ? "" : "s, such as");
+    buf_format(out, ":%lld: warning: %lld lost effect%s",
+               json_integer_value(json_object_get(loss, "line")), count,
+               count == 1 ? "" : "s, such as");
     put_field(out, ": ", loss, "order");
     put_field(out, " ", loss, "effect");
     put_field(out, ", sent by ", loss, "id");
@@ -80,9 +80,9 @@ put_loss(struct buf *out, const char *path, json_t *loss)
     put_field(out, ": ", loss, "code");
     put_field(out, " ", loss, "attribute");
     if (strcmp(code, error_code(QO_ALREADY_EXISTS)) == 0) {
-        text_format(out, "; to generate a new id each time, `set` the id's attribute to nil");
+        buf_format(out, "; to generate a new id each time, `set` the id's attribute to nil");
     }
-    text_format(out, "\n");
+    buf_format(out, "\n");
 }
 
 void

@@ -3,7 +3,6 @@
 
 #include "open/opening.h"
 #include "tools/json.h"
-#include "tools/text.h"
 
 /* Returns the items of `list` that are in `others`, or with `is_shared` false, the rest. */
 static json_t *
@@ -26,8 +25,8 @@ static void
 describe_names(struct buf *text, const char *label, const json_t *names)
 {
     for (size_t i = 0; i < json_array_size(names); i++) {
-        text_format(text, "%s%s", i == 0 ? label : ", ",
-                    json_string_value(json_array_get(names, i)));
+        buf_format(text, "%s%s", i == 0 ? label : ", ",
+                   json_string_value(json_array_get(names, i)));
     }
 }
 
@@ -41,7 +40,7 @@ revoke_items(json_t *principal, const char *key, const json_t *revoked, const ch
     if (label != NULL) {
         describe_names(text, label, removed);
     } else if (count > 0) {
-        text_format(text, "; revoke %zu token%s", count, count == 1 ? "" : "s");
+        buf_format(text, "; revoke %zu token%s", count, count == 1 ? "" : "s");
     }
     json_set(principal, key, select_items(json_object_get(principal, key), removed, false));
     json_decref(removed);

@@ -112,7 +112,7 @@ static void
 put_option(struct buf *line, const char *option, const char *value)
 {
     if (value != NULL && value[0] != '\0') {
-        text_format(line, " %s ", option);
+        buf_format(line, " %s ", option);
         text_quote(line, value);
     }
 }
@@ -131,7 +131,7 @@ opening_command(const struct opening *opening, json_t *words)
     struct buf line = {0};
     /* Without the endpoints, a command from a rehearsal would reach the real cluster. */
     children_list_endpoints(ctl, endpoints, sizeof endpoints);
-    text_format(&line, "quorderctl");
+    buf_format(&line, "quorderctl");
     put_option(&line, "-e", ctl->node != NULL ? ctl->node : endpoints);
     for (size_t i = 0; i < sizeof variables / sizeof variables[0]; i++) {
         put_option(&line, variables[i][0], getenv(variables[i][1]));

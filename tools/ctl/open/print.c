@@ -44,7 +44,7 @@ add_definitions(const struct opening *opening, json_t *lines)
         const char *slash = strrchr(opening->path, '/');
         struct buf path = {0};
         buf_append(&path, opening->path, slash != NULL ? (size_t)(slash + 1 - opening->path) : 0);
-        text_format(&path, "%s", opening_text(json_array_get(definitions, i), "file"));
+        buf_format(&path, "%s", opening_text(json_array_get(definitions, i), "file"));
         json_add(lines, opening_command(opening, json_pack("[s, s, o]", "machine", "put",
                                                            json_bytes(buf_bytes(&path)))));
         buf_free(&path);
@@ -186,15 +186,15 @@ describe_omitted(const json_t *group)
     const json_t *orders = json_object_get(group, "orders");
     const char *actor = opening_text(group, "actor"), *reason = opening_text(group, "reason");
     struct buf line = {0};
-    text_format(&line, "actor %s, reason %s:", actor[0] != '\0' ? actor : "unknown",
-                reason[0] != '\0' ? reason : "unknown");
+    buf_format(&line, "actor %s, reason %s:", actor[0] != '\0' ? actor : "unknown",
+               reason[0] != '\0' ? reason : "unknown");
     for (size_t i = 0; i < json_array_size(orders) && i < ORDERS_MAX; i++) {
         buf_put_u8(&line, ' ');
         text_quote(&line, json_string_value(json_array_get(orders, i)));
     }
     if (json_array_size(orders) > ORDERS_MAX) {
-        text_format(&line, " and %zu more, which `--dry-run -o json` lists",
-                    json_array_size(orders) - ORDERS_MAX);
+        buf_format(&line, " and %zu more, which `--dry-run -o json` lists",
+                   json_array_size(orders) - ORDERS_MAX);
     }
     json_t *text = json_bytes(buf_bytes(&line));
     buf_free(&line);

@@ -6,7 +6,6 @@
 
 #include "common/bytes.h"
 #include "tools/json.h"
-#include "tools/text.h"
 
 static const char *
 get_string(json_t *object, const char *key)
@@ -18,7 +17,7 @@ get_string(json_t *object, const char *key)
 static void
 put_separator(struct buf *out)
 {
-    text_format(out, "%s", out->size > 0 ? "; " : "");
+    buf_format(out, "%s", out->size > 0 ? "; " : "");
 }
 
 /* `change` is the change of the resource's available quantity. `level` is the resource in the
@@ -29,14 +28,14 @@ put_resource(struct buf *out, const char *kind, const char *name, json_int_t cha
     json_int_t count = change < 0 ? -change : change;
     put_separator(out);
     if (level != NULL && json_integer_value(json_object_get(level, "held_change")) == 0) {
-        text_format(out, "%s ", change < 0 ? "removes" : "adds");
+        buf_format(out, "%s ", change < 0 ? "removes" : "adds");
     } else {
-        text_format(out, "%s ", change < 0 ? "takes" : "frees");
+        buf_format(out, "%s ", change < 0 ? "takes" : "frees");
     }
     if (count != 1) {
-        text_format(out, "%" JSON_INTEGER_FORMAT " ", count);
+        buf_format(out, "%" JSON_INTEGER_FORMAT " ", count);
     }
-    text_format(out, "%s/%s", kind, name);
+    buf_format(out, "%s/%s", kind, name);
 }
 
 /* Returns whether `order import` generated this request id. The prefix alone does not show that,
@@ -58,19 +57,19 @@ notes_set(json_t *event)
     json_t *cause = json_object_get(event, "cause"), *names = NULL, *value = NULL;
     size_t index = 0;
     if (is_import_id(json_string_value(json_object_get(event, "request_id")))) {
-        text_format(&text, "imported; `order get` shows its original times");
+        buf_format(&text, "imported; `order get` shows its original times");
     }
     if (json_object_get(event, "renamed_from") != NULL) {
-        text_format(&text, "renamed from %s", get_string(event, "renamed_from"));
+        buf_format(&text, "renamed from %s", get_string(event, "renamed_from"));
     }
     if (json_integer_at(event, "undoes") != 0) {
         put_separator(&text);
-        text_format(&text, "undoes seq %" JSON_INTEGER_FORMAT, json_integer_at(event, "undoes"));
+        buf_format(&text, "undoes seq %" JSON_INTEGER_FORMAT, json_integer_at(event, "undoes"));
     }
     if (cause != NULL) {
         put_separator(&text);
-        text_format(&text, "caused by %s (seq %" JSON_INTEGER_FORMAT ")", get_string(cause, "id"),
-                    json_integer_value(json_object_get(cause, "seq")));
+        buf_format(&text, "caused by %s (seq %" JSON_INTEGER_FORMAT ")", get_string(cause, "id"),
+                   json_integer_value(json_object_get(cause, "seq")));
     }
     json_object_foreach(json_object_get(event, "resources"), kind, names)
     {
@@ -84,12 +83,12 @@ notes_set(json_t *event)
     json_array_foreach(json_object_get(event, "not_done"), index, value)
     {
         put_separator(&text);
-        text_format(&text, "%s of %s not done: %s", get_string(value, "event"),
-                    get_string(value, "order"), get_string(value, "code"));
+        buf_format(&text, "%s of %s not done: %s", get_string(value, "event"),
+                   get_string(value, "order"), get_string(value, "code"));
     }
     if (json_is_true(json_object_get(event, "shortened"))) {
         put_separator(&text);
-        text_format(&text, "shortened: the event changed too many resources to show them all");
+        buf_format(&text, "shortened: the event changed too many resources to show them all");
     }
     bool has_notes = text.size > 0;
     if (has_notes) {

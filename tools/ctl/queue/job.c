@@ -13,7 +13,6 @@
 #include "queue/printed.h"
 #include "tools/json.h"
 #include "tools/results.h"
-#include "tools/text.h"
 
 /* The program's result (printed.h) must be in the last RESULT_MAX bytes of its output. */
 enum { RESULT_MAX = QO_MESSAGE_MAX };
@@ -39,7 +38,7 @@ format_input(const struct qo_order *order)
     struct qo_value attempt;
     char *text = print_order(order);
     buf_append(&input, text, strlen(text) - strlen("}"));
-    text_format(&input, "%s}", qo_order_value(order, "attempt", &attempt) ? "" : ",\"attempt\":1");
+    buf_format(&input, "%s}", qo_order_value(order, "attempt", &attempt) ? "" : ",\"attempt\":1");
     free(text);
     return input;
 }

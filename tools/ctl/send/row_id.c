@@ -10,10 +10,12 @@
 #include "common/hash.h"
 #include "machine/lineage.h"
 #include "machine/outline.h"
-#include "tools/text.h"
 
 #define PREFIX "send"
 #define RUN_MAX UINT64_C(0xffffffffffff)
+
+/* The check covers this much of each attribute. Stored request ids depend on it. */
+enum { CHECKED_BYTES = 1023 };
 
 uint32_t
 row_id_origin(const struct record *record)
@@ -22,8 +24,8 @@ row_id_origin(const struct record *record)
     struct bytes state = record->state >= 0
                              ? machine_state_name(record->machine, (uint16_t)record->state)
                              : bytes_text("");
-    text_format(&text, "%" PRId64 " %.*s %s", record->entered_us, BYTES_FORMAT(state),
-                record->id != NULL ? record->id : "");
+    buf_format(&text, "%" PRId64 " %.*s %s", record->entered_us, BYTES_FORMAT(state),
+               record->id != NULL ? record->id : "");
     uint32_t hash = (uint32_t)hash_xxh64(buf_bytes(&text));
     buf_free(&text);
     return hash;
@@ -40,7 +42,9 @@ row_id_check(const struct machine *latest, const struct machine *machine, uint16
         if (value != NULL && !json_is_null(value) && machine_event_sets(machine, event, i) &&
             !lineage_is_personal(latest, name)) {
             char *json = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT | JSON_SORT_KEYS);
-            text_format(&text, "%.*s=%s\n", BYTES_FORMAT(name), json);
+            size_t end = text.size + CHECKED_BYTES;
+            buf_format(&text, "%.*s=%s\n", BYTES_FORMAT(name), json);
+            text.size = text.size < end ? text.size : end;
             free(json);
         }
     }

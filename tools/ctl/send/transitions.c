@@ -16,7 +16,6 @@
 #include "send/sending.h"
 #include "send/stored.h"
 #include "tools/json.h"
-#include "tools/text.h"
 
 /* If retention may remove an event within this time, its row is not sent again: the node could
  * forget the request id just before the row arrives. */
@@ -357,7 +356,7 @@ predict_transition(struct transitions *batch, struct transition *one, json_t *wr
     struct prediction prediction = {.status = EXIT_OK};
     struct buf command = {0};
     char key[KEY_SIZE], *values = json_dumps(record->attributes, JSON_COMPACT | JSON_SORT_KEYS);
-    text_format(&command, "%s\n%s", format_key(record, key), values);
+    buf_format(&command, "%s\n%s", format_key(record, key), values);
     buf_put_u8(&command, '\0');
     if (seen_find(&batch->commands, (const char *)command.data) != 0) {
         one->is_replayed = true;

@@ -5,7 +5,6 @@
 
 #include "common/limits.h"
 #include "tools/json.h"
-#include "tools/text.h"
 
 enum { CONSEQUENCE_MAX = 128 + QO_NAME_MAX };
 
@@ -104,15 +103,15 @@ consents_ask_end(struct consents *consents, const struct machine *latest)
     const struct machine_and_state value = join_names(machine_name(latest), bytes_text("STATE"));
     struct buf text = {0};
     uint32_t finals = 0;
-    text_format(&text, "ends the created orders; final states: ");
+    buf_format(&text, "ends the created orders; final states: ");
     for (uint16_t i = 0; i < machine_state_count(latest); i++) {
         if (machine_state_final(latest, i)) {
-            text_format(&text, "%s%.*s", finals++ > 0 ? ", " : "",
-                        BYTES_FORMAT(machine_state_name(latest, i)));
+            buf_format(&text, "%s%.*s", finals++ > 0 ? ", " : "",
+                       BYTES_FORMAT(machine_state_name(latest, i)));
         }
     }
     if (finals == 0) {
-        text_format(&text, "none, so add one in a new version");
+        buf_format(&text, "none, so add one in a new version");
     }
     buf_put_u8(&text, '\0');
     const struct consent end = {"--end", (const char *)text.data, false};

@@ -38,7 +38,7 @@ put_string(struct buf *line, const json_t *sample, const char *key, const char *
 {
     const json_t *string = json_object_get(sample, key);
     text_show(line, bytes_make(json_string_value(string), json_string_length(string)));
-    text_format(line, "%s", suffix);
+    buf_format(line, "%s", suffix);
 }
 
 static void
@@ -46,7 +46,7 @@ put_value(struct buf *line, const json_t *sample, const char *key, const char *s
 {
     json_t *value = json_object_iter_value(json_object_iter(json_object_get(sample, key)));
     char *printed = value == NULL ? NULL : json_print(value, JSON_ENCODE_ANY);
-    text_format(line, "%s%s", printed == NULL ? "nil" : printed, suffix);
+    buf_format(line, "%s%s", printed == NULL ? "nil" : printed, suffix);
     free(printed);
 }
 
@@ -60,7 +60,7 @@ samples_print(const json_t *samples)
         put_string(&line, sample, "change", ", as in ");
         put_string(&line, sample, "id", ": ");
         if (json_object_get(sample, "hidden") != NULL) {
-            text_format(&line, "not shown (");
+            buf_format(&line, "not shown (");
             put_string(&line, sample, "hidden", ")");
         } else {
             put_value(&line, sample, "before", " -> ");

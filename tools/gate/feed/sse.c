@@ -5,7 +5,6 @@
 #include "net/heap.h"
 #include "net/tunnel.h"
 #include "outlet.h"
-#include "tools/text.h"
 
 struct sse {
     struct exchange *exchange;
@@ -31,7 +30,7 @@ read_chunk(struct sse *sse)
     if (sse->exchange->is_http_1_0) {
         buf_append(&sse->out.bytes, part, size);
     } else if (!sse->is_waiting) { /* An empty chunk ends the response (RFC 9112, 7.1). */
-        text_format(&sse->out.bytes, "%zX\r\n", size);
+        buf_format(&sse->out.bytes, "%zX\r\n", size);
         buf_append(&sse->out.bytes, part, size);
         buf_append(&sse->out.bytes, "\r\n", 2);
     }

@@ -10,7 +10,6 @@
 #include "net/heap.h"
 #include "net/tunnel.h"
 #include "outlet.h"
-#include "tools/text.h"
 
 #define KEY_SUFFIX "258EAFA5-E914-47DA-95CA-C5AB0DC85B11" /* RFC 6455, 1.3 */
 enum { KEY_CHARACTERS = 24, ACCEPT_CHARACTERS = 28, SHA1_BYTES = 20, CODE_UNAUTHORIZED = 4401 };
@@ -76,11 +75,11 @@ queue_event(struct websocket *websocket, const char *event)
     if (data.data == NULL) {
         return;
     }
-    text_format(&json, "{\"event\":\"%.*s\",", BYTES_FORMAT(name));
+    buf_format(&json, "{\"event\":\"%.*s\",", BYTES_FORMAT(name));
     if (id.data != NULL) {
-        text_format(&json, "\"id\":\"%.*s\",\"data\":", BYTES_FORMAT(id));
+        buf_format(&json, "\"id\":\"%.*s\",\"data\":", BYTES_FORMAT(id));
     } else {
-        text_format(&json, "\"id\":null,\"data\":");
+        buf_format(&json, "\"id\":null,\"data\":");
     }
     buf_append(&json, data.data, data.size);
     buf_put_u8(&json, '}');
@@ -317,7 +316,7 @@ add_accept_header(struct MHD_Response *response, const char *key)
     struct buf text = {0};
     uint8_t digest[SHA1_BYTES];
     uint8_t encoded[ACCEPT_CHARACTERS + 1];
-    text_format(&text, "%s" KEY_SUFFIX, key);
+    buf_format(&text, "%s" KEY_SUFFIX, key);
     int error = gnutls_hash_fast(GNUTLS_DIG_SHA1, text.data, text.size, digest);
     QO_ASSERT(error == 0);
     (void)EVP_EncodeBlock(encoded, digest, sizeof digest);

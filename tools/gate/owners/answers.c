@@ -7,7 +7,6 @@
 #include "tools/old_names.h"
 #include "tools/print.h"
 #include "tools/results.h"
-#include "tools/text.h"
 #include "wire/reader.h"
 #include "wire/writer.h"
 
@@ -201,8 +200,8 @@ put_data_line(struct buf *out, const struct qo_event *event, const struct key *k
 void
 owner_put_event(struct buf *out, const struct qo_event *event, const json_t *visible)
 {
-    text_format(out, "id: %llu-%llu\nevent: order\n", (unsigned long long)event->epoch,
-                (unsigned long long)event->seq);
+    buf_format(out, "id: %llu-%llu\nevent: order\n", (unsigned long long)event->epoch,
+               (unsigned long long)event->seq);
     put_data_line(out, event, event_keys, visible);
 }
 
@@ -210,7 +209,7 @@ void
 owner_put_gone(struct buf *out, const struct qo_event *event)
 {
     static const struct key keys[] = {PLAIN("id"), END};
-    text_format(out, OWNER_GONE_LINE "id: %llu-%llu\n", (unsigned long long)event->epoch,
-                (unsigned long long)event->seq);
+    buf_format(out, OWNER_GONE_LINE "id: %llu-%llu\n", (unsigned long long)event->epoch,
+               (unsigned long long)event->seq);
     put_data_line(out, event, keys, NULL);
 }

@@ -7,7 +7,6 @@
 #include <strings.h>
 
 #include "http/url.h"
-#include "tools/text.h"
 
 /* An empty variable counts as a missing one. */
 static const char *
@@ -54,9 +53,9 @@ environment_url(void)
     }
     struct buf url = {0};
     if (whole != NULL) {
-        text_format(&url, "%s", whole);
+        buf_format(&url, "%s", whole);
     } else {
-        text_format(&url, "%s%sv1/traces", base, base[strlen(base) - 1] == '/' ? "" : "/");
+        buf_format(&url, "%s%sv1/traces", base, base[strlen(base) - 1] == '/' ? "" : "/");
     }
     buf_put_u8(&url, 0);
     return (char *)url.data;
@@ -114,7 +113,7 @@ add_header(void *context, const char *name, const char *value)
         return false;
     }
     struct buf line = {0};
-    text_format(&line, "%s: %s", name, value);
+    buf_format(&line, "%s: %s", name, value);
     buf_put_u8(&line, 0);
     *headers = curl_slist_append(*headers, (const char *)line.data);
     buf_free(&line);

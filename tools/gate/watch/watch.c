@@ -11,7 +11,6 @@
 #include "http/params.h"
 #include "shelf.h"
 #include "tools/json.h"
-#include "tools/text.h"
 
 /* One name of a watch. */
 struct slot {
@@ -120,8 +119,8 @@ put_level(struct buf *out, const struct article *article)
     json_t *name = json_text(article->name);
     char *quoted = json_dumps(name, JSON_ENCODE_ANY);
     QO_ASSERT(quoted != NULL);
-    text_format(out, "event: level\ndata: {\"name\":%s,\"available\":%" PRId64 "}\n\n", quoted,
-                article->available);
+    buf_format(out, "event: level\ndata: {\"name\":%s,\"available\":%" PRId64 "}\n\n", quoted,
+               article->available);
     free(quoted);
     json_decref(name);
 }
@@ -140,8 +139,8 @@ put_changes(struct watch *watch)
         }
     }
     if (watch->text.size == 0 && needs_beat(watch, now_us)) {
-        text_format(&watch->text, "%s",
-                    watch->is_websocket ? "event: alive\ndata: {}\n\n" : ": here\n\n");
+        buf_format(&watch->text, "%s",
+                   watch->is_websocket ? "event: alive\ndata: {}\n\n" : ": here\n\n");
     }
     watch->written_us = watch->text.size > 0 ? now_us : watch->written_us;
 }

@@ -10,7 +10,6 @@
 #include "common/clock.h"
 #include "common/hash.h"
 #include "postgres/postgres.h"
-#include "tools/text.h"
 
 enum { HASH_BYTES = 4 };
 
@@ -272,7 +271,7 @@ send_statement(struct database *database, const char *sql, struct parameters par
     }
     for (const char *mark = strstr(sql, "@."); mark != NULL; mark = strstr(sql, "@.")) {
         buf_append(&text, sql, (size_t)(mark - sql));
-        text_format(&text, "\"%s\"", database->schema);
+        buf_format(&text, "\"%s\"", database->schema);
         sql = mark + 1;
     }
     buf_append(&text, sql, strlen(sql) + 1);
@@ -373,12 +372,12 @@ database_begin(struct database *database, bool *has_lock_out)
     (void)snprintf(name, sizeof name, "quorder-relay %s", database->schema);
     database->limit_ms = DATABASE_STATEMENT_MS;
     database->has_values = false;
-    text_format(&sql,
-                "BEGIN ISOLATION LEVEL READ COMMITTED; %s; SET LOCAL statement_timeout = %d;"
-                "SET LOCAL idle_in_transaction_session_timeout = %d;"
-                "SELECT WHERE pg_try_advisory_xact_lock(%" PRIu64 ")%c",
-                settings, DATABASE_STATEMENT_MS, DATABASE_IDLE_MS,
-                hash_xxh64(bytes_text(name)) >> 1, '\0');
+    buf_format(&sql,
+               "BEGIN ISOLATION LEVEL READ COMMITTED; %s; SET LOCAL statement_timeout = %d;"
+               "SET LOCAL idle_in_transaction_session_timeout = %d;"
+               "SELECT WHERE pg_try_advisory_xact_lock(%" PRIu64 ")%c",
+               settings, DATABASE_STATEMENT_MS, DATABASE_IDLE_MS, hash_xxh64(bytes_text(name)) >> 1,
+               '\0');
     PGresult *result = database_query(database, (const char *)sql.data, (const char *[]){NULL});
     bool has_begun = result != NULL;
     *has_lock_out = PQntuples(result) > 0;

@@ -5,7 +5,6 @@
 
 #include "postgres/copy.h"
 #include "tools/options.h"
-#include "tools/text.h"
 
 /* Without IF NOT EXISTS: the relay must never take over a table of another program. */
 static const char tables[] =
@@ -103,7 +102,7 @@ store_cluster_id(struct copy *copy)
     struct buf sql = {0};
     char *id =
         PQescapeLiteral(copy->database.connection, copy->cluster_id, strlen(copy->cluster_id));
-    text_format(&sql, "ALTER TABLE @.position ALTER cluster SET DEFAULT %s%c", id, '\0');
+    buf_format(&sql, "ALTER TABLE @.position ALTER cluster SET DEFAULT %s%c", id, '\0');
     bool is_stored = database_run(&copy->database, (const char *)sql.data);
     PQfreemem(id);
     buf_free(&sql);

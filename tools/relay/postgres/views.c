@@ -19,7 +19,6 @@
 #include "postgres/copy.h"
 #include "tools/json.h"
 #include "tools/old_names.h"
-#include "tools/text.h"
 
 static const char *const order_columns[] = {
     "id",      "machine",    "machine_version", "state",      "final",
@@ -75,15 +74,15 @@ append_old_value(struct buf *sql, const struct old_name *row)
     const char *old = NULL;
     json_t *renamed = NULL;
     if (json_object_size(row->values) == 0) {
-        text_format(sql, "attributes -> '%s'", row->old);
+        buf_format(sql, "attributes -> '%s'", row->old);
         return;
     }
-    text_format(sql, "CASE attributes ->> '%s'", row->old);
+    buf_format(sql, "CASE attributes ->> '%s'", row->old);
     json_object_foreach(row->values, old, renamed)
     {
-        text_format(sql, " WHEN '%s' THEN '\"%s\"'", old, json_string_value(renamed));
+        buf_format(sql, " WHEN '%s' THEN '\"%s\"'", old, json_string_value(renamed));
     }
-    text_format(sql, " ELSE attributes -> '%s' END", row->old);
+    buf_format(sql, " ELSE attributes -> '%s' END", row->old);
 }
 
 static void
@@ -93,13 +92,13 @@ append_value(struct buf *sql, const char *attribute, const json_t *renames)
     for (size_t i = 0; i < json_array_size(renames); i++) {
         const struct old_name row = old_names_row(renames, i);
         if (strcmp(row.name, attribute) == 0) {
-            text_format(sql, "%sWHEN machine_version BETWEEN %u AND %u THEN ",
-                        has_cases ? " " : "CASE ", row.first, row.last);
+            buf_format(sql, "%sWHEN machine_version BETWEEN %u AND %u THEN ",
+                       has_cases ? " " : "CASE ", row.first, row.last);
             append_old_value(sql, &row);
             has_cases = true;
         }
     }
-    text_format(sql, has_cases ? " ELSE attributes -> '%s' END" : "attributes -> '%s'", attribute);
+    buf_format(sql, has_cases ? " ELSE attributes -> '%s' END" : "attributes -> '%s'", attribute);
 }
 
 /* `attribute` is NULL if no version declares it any more. */
@@ -107,9 +106,9 @@ static void
 append_column(struct buf *sql, const char *name, const struct column_type *type,
               const char *attribute, const json_t *renames)
 {
-    text_format(sql, ", %s(", type->function);
+    buf_format(sql, ", %s(", type->function);
     append_value(sql, attribute != NULL ? attribute : "", renames);
-    text_format(sql, ") AS \"");
+    buf_format(sql, ") AS \"");
     for (; *name != '\0'; name++) { /* A user may have renamed the column. */
         buf_append(sql, *name == '"' ? "\"\"" : name, *name == '"' ? 2 : 1);
     }
@@ -131,7 +130,7 @@ append_columns(struct buf *sql, const struct copied_machine *machine, const PGre
     }
     int count = 0;
     for (; count < ORDER_COLUMNS; count++) {
-        text_format(sql, "%s%s", count > 0 ? ", " : "", order_columns[count]);
+        buf_format(sql, "%s%s", count > 0 ? ", " : "", order_columns[count]);
     }
     for (; count < PQntuples(existing); count++) {
         const char *name = PQgetvalue(existing, count, 0);
@@ -194,9 +193,9 @@ append_query(struct buf *sql, const struct copied_machine *machine, const PGresu
     char alias[IDENTIFIER_MAX + 1];
     json_t *renames = find_renames(machine);
     name_alias(renames, alias);
-    text_format(sql, " AS SELECT ");
+    buf_format(sql, " AS SELECT ");
     int columns = append_columns(sql, machine, existing, renames);
-    text_format(sql, " FROM @.orders %s WHERE machine = '%s'%c", alias, machine->name, '\0');
+    buf_format(sql, " FROM @.orders %s WHERE machine = '%s'%c", alias, machine->name, '\0');
     json_decref(renames);
     return columns > PQntuples(existing) || strcmp(alias, PQgetvalue(existing, 0, 4)) != 0;
 }
@@ -213,9 +212,9 @@ update_view(struct copy *copy, struct copied_machine *machine)
     }
     struct buf sql = {0};
     /* While the relay waits for a query to end, the copy and all new queries wait too. */
-    text_format(&sql, "SET LOCAL lock_timeout = '100ms'; CREATE OR REPLACE VIEW @.\"%s\"", name);
+    buf_format(&sql, "SET LOCAL lock_timeout = '100ms'; CREATE OR REPLACE VIEW @.\"%s\"", name);
     if (PQntuples(existing) > 0 && !PQgetisnull(existing, 0, 2)) {
-        text_format(&sql, " WITH (%s)", PQgetvalue(existing, 0, 2));
+        buf_format(&sql, " WITH (%s)", PQgetvalue(existing, 0, 2));
     }
     bool has_changed = append_query(&sql, machine, existing);
     bool is_foreign = PQntuples(existing) > 0 && PQgetvalue(existing, 0, 3)[0] != 't';

@@ -33,9 +33,6 @@ uint32_t text_next(struct bytes text, size_t *at, bool *hidden_out);
 /* Appends a character as the \u escape of JSON, or as two of them if it needs a surrogate pair. */
 void text_put_json_escape(struct buf *out, uint32_t character);
 
-/* Appends a formatted string, cut after 1,023 bytes. */
-void text_format(struct buf *out, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
 /* Appends a word for a shell, with quotes if it needs them. */
 void text_quote(struct buf *out, const char *word);
 

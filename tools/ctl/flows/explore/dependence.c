@@ -3,7 +3,6 @@
 
 #include "machine/dates.h"
 #include "tools/json.h"
-#include "tools/text.h"
 
 /* The definitions that take part in a search. Both arrays have room for all definitions. */
 struct party_list {
@@ -59,9 +58,9 @@ explain_definition(const struct party_list *list, uint32_t index, struct buf *ou
     if (found.why != NULL) {
         bool is_event = found.event.data != NULL;
         const struct bytes name = is_event ? found.event : found.attribute;
-        text_format(out, "%s `%.*s` of machine `%.*s` %s",
-                    is_event ? "event" : "a bound of attribute", BYTES_FORMAT(name),
-                    BYTES_FORMAT(machine_name(list->parties[index].machine)), found.why);
+        buf_format(out, "%s `%.*s` of machine `%.*s` %s",
+                   is_event ? "event" : "a bound of attribute", BYTES_FORMAT(name),
+                   BYTES_FORMAT(machine_name(list->parties[index].machine)), found.why);
     }
 }
 
@@ -76,7 +75,7 @@ explain_rule(void *context, struct bytes code)
     const struct rule_check *check = context;
     const char *why = dates_examine_condition(check->party, code);
     if (why != NULL && check->out->size == 0) {
-        text_format(check->out, "a `never` rule %s", why);
+        buf_format(check->out, "a `never` rule %s", why);
     }
 }
 

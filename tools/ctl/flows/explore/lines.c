@@ -4,7 +4,6 @@
 #include "flows/flow.h"
 #include "machine/outline.h"
 #include "tools/json.h"
-#include "tools/text.h"
 #include "tools/times.h"
 #include "tools/yaml.h"
 #include "wire/writer.h"
@@ -19,7 +18,7 @@ lines_add_text(json_t *flow, struct bytes text)
     while (text.size > 0 && (text.data[0] == ' ' || text.data[0] == '\t')) {
         text = bytes_make(text.data + 1, text.size - 1);
     }
-    text_format(&line, "#> ");
+    buf_format(&line, "#> ");
     buf_append(&line, text.data, text.size);
     json_add(flow, json_bytes(buf_bytes(&line)));
     buf_free(&line);
@@ -62,7 +61,7 @@ put_attributes(struct buf *line, const struct machine *machine, struct bytes att
             json_set(map, name, json_of_time(json_integer_value(value), now));
         }
     }
-    text_format(line, " ");
+    buf_format(line, " ");
     yaml_put_line(line, map);
     json_decref(map);
     buf_free(&encoded);
@@ -89,15 +88,15 @@ lines_add_command(json_t *flow, const struct trial_command *command, const struc
     const struct machine *machine = order->definition->machine;
     struct buf line = {0};
     put_name(&line, "id", command->id);
-    text_format(&line, " %.*s", BYTES_FORMAT(command->event));
+    buf_format(&line, " %.*s", BYTES_FORMAT(command->event));
     if (attributes_count(command->attributes) > 0) {
         put_attributes(&line, machine, command->attributes, after->now);
     }
     if (command->actor.data != NULL) {
-        text_format(&line, " by ");
+        buf_format(&line, " by ");
         put_name(&line, "actor", command->actor);
     }
-    text_format(&line, " -> %.*s", BYTES_FORMAT(machine_state_name(machine, order->state)));
+    buf_format(&line, " -> %.*s", BYTES_FORMAT(machine_state_name(machine, order->state)));
     lines_add_text(flow, buf_bytes(&line));
     buf_free(&line);
 }
@@ -118,7 +117,7 @@ lines_add_wait(json_t *flow, int64_t us)
             part -= part % (part > DAY_US ? DAY_US : SECOND_US);
         }
         struct buf line = {0};
-        text_format(&line, "wait %s", part > 0 ? machine_duration_text(part).text : "0s");
+        buf_format(&line, "wait %s", part > 0 ? machine_duration_text(part).text : "0s");
         lines_add_text(flow, buf_bytes(&line));
         buf_free(&line);
         us -= part;

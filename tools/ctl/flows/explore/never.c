@@ -2,7 +2,6 @@
 #include "flows/explore/never.h"
 
 #include "tools/json.h"
-#include "tools/text.h"
 
 struct never_part {
     struct never_part *next;
@@ -73,18 +72,18 @@ compile_part(struct never_rules *rules, struct never_part *part,
     if (part->state.data != NULL) {
         part->state_index = machine_state_find(machine, part->state);
         if (part->state_index < 0) {
-            text_format(blame_rule(rules, part, true), "machine %.*s has no state `%.*s`",
-                        BYTES_FORMAT(machine_name(machine)), BYTES_FORMAT(part->state));
+            buf_format(blame_rule(rules, part, true), "machine %.*s has no state `%.*s`",
+                       BYTES_FORMAT(machine_name(machine)), BYTES_FORMAT(part->state));
             return false;
         }
     } else {
         part->code = probe_compile(machine, part->where, &rules->arena, &error);
         if (part->code.data == NULL) {
-            text_format(blame_rule(rules, part, true), "invalid expression for machine %.*s: %s",
-                        BYTES_FORMAT(machine_name(machine)), error.why);
+            buf_format(blame_rule(rules, part, true), "invalid expression for machine %.*s: %s",
+                       BYTES_FORMAT(machine_name(machine)), error.why);
             const char *rest = strstr((const char *)part->where.data, " and ");
             if (rest != NULL && (strstr(rest, " = ") != NULL || strstr(rest, " where ") != NULL)) {
-                text_format(
+                buf_format(
                     &rules->why,
                     "; `where` must be the last part of a rule, so put `ID = STATE` before it");
             }
@@ -105,11 +104,11 @@ check_one_state(struct never_rules *rules, const struct never_part *part,
          other = other->rule.data == NULL ? other->next : NULL) {
         if (other->state.data != NULL && bytes_equal(other->id, part->id) &&
             !bytes_equal(other->state, part->state)) {
-            text_format(blame_rule(rules, part, true),
-                        "order `%.*s` cannot be in %.*s and %.*s at once, so the rule tests "
-                        "nothing; write one rule for each state",
-                        BYTES_FORMAT(part->id), BYTES_FORMAT(part->state),
-                        BYTES_FORMAT(other->state));
+            buf_format(blame_rule(rules, part, true),
+                       "order `%.*s` cannot be in %.*s and %.*s at once, so the rule tests "
+                       "nothing; write one rule for each state",
+                       BYTES_FORMAT(part->id), BYTES_FORMAT(part->state),
+                       BYTES_FORMAT(other->state));
             return false;
         }
     }
@@ -159,7 +158,7 @@ never_check_situation(struct never_rules *rules, const struct situation *situati
     }
     if (broken != NULL) {
         struct buf *why = blame_rule(rules, broken, false);
-        text_format(why, "broken rule: ");
+        buf_format(why, "broken rule: ");
         buf_append(why, broken->rule.data, broken->rule.size);
     }
     return broken == NULL;
@@ -186,9 +185,9 @@ never_check_rehearsal(struct never_rules *rules, struct rehearsal *rehearsal)
 void
 never_explain_absence(struct buf *why, struct bytes id, bool is_cut_short)
 {
-    text_format(why, "order `%.*s` %s", BYTES_FORMAT(id),
-                is_cut_short ? "had not appeared when the search stopped at its bound"
-                             : "never appears");
+    buf_format(why, "order `%.*s` %s", BYTES_FORMAT(id),
+               is_cut_short ? "had not appeared when the search stopped at its bound"
+                            : "never appears");
 }
 
 bool
@@ -197,7 +196,7 @@ never_check_orders(struct never_rules *rules, bool is_cut_short)
     for (const struct never_part *part = rules->first; part != NULL; part = part->next) {
         if (part->definition == NULL) {
             never_explain_absence(blame_rule(rules, part, true), part->id, is_cut_short);
-            text_format(&rules->why, ", so the rule tests nothing");
+            buf_format(&rules->why, ", so the rule tests nothing");
             return false;
         }
     }

@@ -19,7 +19,7 @@ static void
 put_after(struct buf *out, const char *before, json_t *string)
 {
     if (string != NULL) {
-        text_format(out, "%s", before);
+        buf_format(out, "%s", before);
         text_show(out, bytes_text(json_string_value(string)));
     }
 }
@@ -34,7 +34,7 @@ put_entry(struct buf *out, json_t *entry)
         put_after(out, i == 0 ? " from " : ", ", json_array_get(from, i));
     }
     put_after(out, " when ", json_object_get(entry, "when"));
-    text_format(out, "\n");
+    buf_format(out, "\n");
 }
 
 static void
@@ -43,7 +43,7 @@ put_date(struct buf *out, json_t *result)
     json_t *dependence = json_object_get(result, "depends_on_date");
     if (dependence != NULL) {
         put_after(out, "  not reached: some dates, because ", dependence);
-        text_format(out, "; test the dates that matter in flows\n");
+        buf_format(out, "; test the dates that matter in flows\n");
     }
 }
 
@@ -56,8 +56,8 @@ report_unaccepted(json_t *result)
         put_entry(&out, json_array_get(entries, i));
     }
     if (out.size > 0) {
-        text_format(&out, "  if an entry needs a value or an actor that the search has not tried, "
-                          "send it in any flow\n");
+        buf_format(&out, "  if an entry needs a value or an actor that the search has not tried, "
+                         "send it in any flow\n");
     }
     if (entries != NULL) { /* The failure is a trap, which may have an exit on another date. */
         put_date(&out, result);
@@ -75,7 +75,7 @@ put_effect(struct buf *out, json_t *effect)
     put_after(out, ", sent by ", json_object_get(effect, "machine"));
     put_after(out, " ", json_object_get(effect, "event"));
     put_after(out, ": ", json_object_get(effect, "code"));
-    text_format(out, "\n");
+    buf_format(out, "\n");
 }
 
 static void
@@ -83,9 +83,9 @@ put_tried(struct buf *out, json_t *tried)
 {
     put_after(out, "  tried: ", json_object_get(tried, "machine"));
     put_after(out, " ", json_object_get(tried, "attribute"));
-    text_format(out, " ");
+    buf_format(out, " ");
     yaml_put_line(out, json_object_get(tried, "values"));
-    text_format(out, "%s\n", json_is_true(json_object_get(tried, "more")) ? " and more" : "");
+    buf_format(out, "%s\n", json_is_true(json_object_get(tried, "more")) ? " and more" : "");
 }
 
 /* Appends the line of a search that has reached a limit, or has left a trap undecided. */
@@ -95,18 +95,18 @@ put_unreached(struct buf *out, json_t *result)
     json_t *depth = json_object_get(result, "depth");
     json_t *undecided = json_object_get(result, "undecided");
     size_t entries = json_array_size(json_object_get(result, "never_accepted"));
-    text_format(out, "  not reached: ");
+    buf_format(out, "  not reached: ");
     if (depth != NULL) {
-        text_format(out, "some sequences of %lld or more steps", json_integer_value(depth) + 1);
+        buf_format(out, "some sequences of %lld or more steps", json_integer_value(depth) + 1);
     } else {
-        text_format(out, "some times that a condition compares with `now`");
+        buf_format(out, "some times that a condition compares with `now`");
     }
     if (entries > 0) {
-        text_format(out, "; the %zu %s below", entries, entries == 1 ? "entry" : "entries");
+        buf_format(out, "; the %zu %s below", entries, entries == 1 ? "entry" : "entries");
     }
     put_after(out, "; so it is unknown whether order ", json_object_get(undecided, "order"));
     put_after(out, " can always end from ", json_object_get(undecided, "state"));
-    text_format(out, "\n");
+    buf_format(out, "\n");
 }
 
 static void
@@ -120,15 +120,15 @@ put_search(struct buf *out, const char *path, json_t *result, bool shows_tried)
     bool is_complete = json_is_true(json_object_get(result, "complete"));
     json_int_t count = json_integer_value(json_object_get(result, "situations"));
     text_show(out, bytes_text(path));
-    text_format(out, ":%lld: explored %lld situation%s, %s",
-                json_integer_value(json_object_get(result, "line")), count, count == 1 ? "" : "s",
-                is_complete     ? "complete for the tried values"
-                : limit == NULL ? "not complete"
-                                : "stopped at its bound");
+    buf_format(out, ":%lld: explored %lld situation%s, %s",
+               json_integer_value(json_object_get(result, "line")), count, count == 1 ? "" : "s",
+               is_complete     ? "complete for the tried values"
+               : limit == NULL ? "not complete"
+                               : "stopped at its bound");
     if (limit != NULL && strcmp(json_string_value(limit), "situations") != 0) {
         put_after(out, " for ", limit);
     }
-    text_format(out, "\n");
+    buf_format(out, "\n");
     if (limit != NULL || json_object_get(result, "undecided") != NULL) {
         put_unreached(out, result);
     }
@@ -142,7 +142,7 @@ put_search(struct buf *out, const char *path, json_t *result, bool shows_tried)
     for (size_t i = 0; i < json_array_size(rules); i++) {
         put_after(out, "  reads `now`, checked only at the times that the search visited: ",
                   json_array_get(rules, i));
-        text_format(out, "\n");
+        buf_format(out, "\n");
     }
     for (size_t i = 0; shows_tried && i < json_array_size(tried); i++) {
         put_tried(out, json_array_get(tried, i));

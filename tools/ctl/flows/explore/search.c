@@ -14,7 +14,6 @@
 #include "flows/explore/traps.h"
 #include "machine/outline.h"
 #include "tools/json.h"
-#include "tools/text.h"
 
 /* A search that reaches one of these limits continues elsewhere, and is not complete. */
 enum {
@@ -118,13 +117,13 @@ report_refused_timeout(struct search *search, const struct situation_order *orde
                        const struct outcome *refusal)
 {
     const struct machine *machine = order->definition->machine;
-    text_format(&search->reason, "the timeout of order %.*s in %.*s is refused: %.*s !! %s",
-                BYTES_FORMAT(order->id), BYTES_FORMAT(machine_state_name(machine, order->state)),
-                BYTES_FORMAT(machine_event_name(machine, refusal->of_event)),
-                error_code(refusal->error));
+    buf_format(&search->reason, "the timeout of order %.*s in %.*s is refused: %.*s !! %s",
+               BYTES_FORMAT(order->id), BYTES_FORMAT(machine_state_name(machine, order->state)),
+               BYTES_FORMAT(machine_event_name(machine, refusal->of_event)),
+               error_code(refusal->error));
     if (refusal->error == QO_INVALID_ATTRIBUTE) {
-        text_format(&search->reason, " {attribute: %.*s, why: %s}",
-                    BYTES_FORMAT(refusal->attribute), machine_why_text(refusal->why));
+        buf_format(&search->reason, " {attribute: %.*s, why: %s}", BYTES_FORMAT(refusal->attribute),
+                   machine_why_text(refusal->why));
     }
     write_path(search, search->current);
     lines_add_wait(search->flow, until - search->graph.visits[search->current].situation->now);
@@ -451,8 +450,8 @@ check_traps(struct search *search)
         traps_find(&search->graph, (const void *)search->names.data, names_count(search));
     const struct situation_order *order = traps.certain.order, *suspect = traps.suspected.order;
     if (order != NULL) {
-        text_format(&search->reason, "order %.*s is trapped: from %.*s, no sequence ends it",
-                    BYTES_FORMAT(order->id), BYTES_FORMAT(state_of_order(order)));
+        buf_format(&search->reason, "order %.*s is trapped: from %.*s, no sequence ends it",
+                   BYTES_FORMAT(order->id), BYTES_FORMAT(state_of_order(order)));
         write_path(search, traps.certain.visit);
         search->has_trap = true;
     } else if (suspect != NULL && search->undecided == NULL) {
@@ -480,8 +479,8 @@ check_ids(struct search *search)
     for (size_t i = 0; i < json_array_size(search->ids); i++) {
         if (!search->has_appeared[i]) {
             never_explain_absence(&search->reason, chosen_id(search, i), search->limit != NULL);
-            text_format(&search->reason, "%s",
-                        advice_for_word(json_string_value(json_array_get(search->ids, i))));
+            buf_format(&search->reason, "%s",
+                       advice_for_word(json_string_value(json_array_get(search->ids, i))));
             return false;
         }
     }
@@ -490,9 +489,9 @@ check_ids(struct search *search)
         return false;
     }
     if (search->start->orders_count == 0) {
-        text_format(&search->reason,
-                    "this flow has no order to explore; create one before `explore`, "
-                    "and begin every line between them with `#>`");
+        buf_format(&search->reason,
+                   "this flow has no order to explore; create one before `explore`, "
+                   "and begin every line between them with `#>`");
         return false;
     }
     return true;

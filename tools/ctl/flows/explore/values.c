@@ -6,7 +6,6 @@
 #include "machine/rules.h"
 #include "tables/typed.h"
 #include "tools/json.h"
-#include "tools/text.h"
 #include "tools/times.h"
 #include "wire/reader.h"
 #include "wire/request.h"
@@ -257,8 +256,8 @@ add_samples(struct value_sources *sources, const struct samples *samples, struct
     const struct adder constants = make_adder(sources, &sources->constants, arena);
     const struct adder delays = make_adder(sources, &sources->delays, arena);
     struct buf name = {0};
-    text_format(&name, "%.*s",
-                BYTES_FORMAT(machine_attribute_name(sources->machine, sources->attribute)));
+    buf_format(&name, "%.*s",
+               BYTES_FORMAT(machine_attribute_name(sources->machine, sources->attribute)));
     buf_put_u8(&name, '\0');
     const char *key = (const char *)name.data;
     json_t *list = json_object_get(samples->values, key);
@@ -454,8 +453,8 @@ static void
 add_invented(const struct adder *adder, int64_t now, uint32_t number)
 {
     struct buf text = {0};
-    text_format(&text, "%.*s-%u",
-                BYTES_FORMAT(machine_attribute_name(adder->machine, adder->attribute)), number);
+    buf_format(&text, "%.*s-%u",
+               BYTES_FORMAT(machine_attribute_name(adder->machine, adder->attribute)), number);
     if (adder->type == MACHINE_TIMESTAMP) {
         add_sum(adder, now, number * HOUR_US);
     } else if (adder->type == MACHINE_INTEGER || adder->type == MACHINE_NUMBER) {

@@ -1,10 +1,10 @@
-/* See common/abbreviation.h. Thread: any. */
-#include "common/abbreviation.h"
+/* See common/long_option.h. Thread: any. */
+#include "common/long_option.h"
 
 #include <string.h>
 
 struct bytes
-abbreviation_next_typed(int argc, char *const *argv, int from)
+long_option_next(int argc, char *const *argv, int from)
 {
     for (int i = from > 0 ? from : 1; i < argc; i++) {
         const char *word = argv[i];
@@ -16,8 +16,8 @@ abbreviation_next_typed(int argc, char *const *argv, int from)
 }
 
 struct bytes
-abbreviation_typed_as_value(char *const *argv, int next, const char *value)
+long_option_as_value(char *const *argv, int next, const char *value)
 {
     bool is_separate = value != NULL && value == argv[next - 1];
-    return is_separate ? abbreviation_next_typed(next, argv, next - 1) : bytes_text("");
+    return is_separate ? long_option_next(next, argv, next - 1) : bytes_text("");
 }

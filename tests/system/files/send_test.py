@@ -325,6 +325,19 @@ class OldRuns(Bills):
         self.assertEqual(self.paid(), 0)
 
 
+class LongValues(Bills):
+    nodes = 1
+
+    def test_request_id_is_that_of_0_9_0(self) -> None:
+        """Its check covers only the first 1,023 bytes of an attribute."""
+        source = BILL.replace("bank", "note").replace(", unique: true", "").replace("paid + cents", "0")
+        self.define(source.replace("requires: [cents], ", ""), version=8)
+        self.client.call("order.create", id=self.name + "b", machine=self.name)
+        self.send(f"id,state,note @b,PART,{'x' * 1500}", moved=1)
+        events = self.client.call("order.history", id=self.name + "b")["events"]
+        self.assertEqual(events[-1]["request_id"], "send-0-0-7f596007-1")
+
+
 class Interrupted(Bills):
     def test_rerun_after_the_command_and_the_leader_are_killed(self) -> None:
         self.file.write_text(self.table(DATED + " @a,PART,1,2025-02-01 @a,LATE,,2025-02-01" * 200))

@@ -17,6 +17,7 @@ PORTS = range(12830, 12833)
 MEMBERS = [f"127.0.0.1:{port}" for port in PORTS]
 WRITERS = 12
 WRITES = 300  # In each of three phases: before a snapshot, after it, and while one member is suspended.
+PIPELINED = 100  # With more retries in flight, they would time out on a busy host.
 RECEIPT = "id", "seq", "version", "at", "to"
 SOURCE = """
 machine: parcel
@@ -120,7 +121,8 @@ def check(store):
     for address in MEMBERS:
         check_member(store, address)
     admin = store.callers["admin"]
-    repeats = admin.call_many([(method, params) for method, params, _ in expected["acknowledged"]])
+    repeats = [result for writes in itertools.batched(expected["acknowledged"], PIPELINED)
+               for result in admin.call_many([(method, params) for method, params, _ in writes])]
     for found, (_, params, receipt) in zip(repeats, expected["acknowledged"]):
         store.compare(f"a retry of {params}", str(found) if isinstance(found, Refused) else found,
                       dict(receipt, replayed=True), "acknowledged writes")

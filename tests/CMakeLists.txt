@@ -64,18 +64,31 @@ endfunction()
 # The default build omits mutants, so their tests run only with `ctest -C thorough`, as the long tests do.
 add_custom_target(mutants)
 
-# Adds the program `target`: the objects and libraries of the program `original`, with the mistake in the
-# remaining arguments. These are files below src/, and only they are compiled again.
-function(qo_mutant target original mistake)
-    list(TRANSFORM ARGN PREPEND "${PROJECT_SOURCE_DIR}/src/" OUTPUT_VARIABLE sources)
-    list(TRANSFORM ARGN REPLACE "^([^/]+)/.*" "${PROJECT_SOURCE_DIR}/src/\\1" OUTPUT_VARIABLE modules)
-    add_executable(${target} EXCLUDE_FROM_ALL ${sources} $<TARGET_OBJECTS:${original}>)
-    target_compile_definitions(${target} PRIVATE QO_MUTANT_${mistake})
-    target_include_directories(${target} PRIVATE ${modules})
+# Adds the program `target` to `mutants`. It has the objects and libraries of the program `original`. The
+# remaining arguments are sources or objects, which replace those in the libraries.
+function(qo_relink target original)
+    add_executable(${target} EXCLUDE_FROM_ALL ${ARGN} $<TARGET_OBJECTS:${original}>)
     get_target_property(libraries ${original} LINK_LIBRARIES)
     target_link_libraries(${target} PRIVATE ${libraries})
     target_link_options(${target} PRIVATE $<TARGET_PROPERTY:${original},LINK_OPTIONS>)
     add_dependencies(mutants ${target})
+endfunction()
+
+# Adds the program `target`: the program `original`, with the mistake in the remaining arguments. These are
+# files below src/, and only they are compiled again.
+function(qo_mutant target original mistake)
+    list(TRANSFORM ARGN PREPEND "${PROJECT_SOURCE_DIR}/src/" OUTPUT_VARIABLE sources)
+    list(TRANSFORM ARGN REPLACE "^([^/]+)/.*" "${PROJECT_SOURCE_DIR}/src/\\1" OUTPUT_VARIABLE modules)
+    qo_relink(${target} ${original} ${sources})
+    target_compile_definitions(${target} PRIVATE QO_MUTANT_${mistake})
+    target_include_directories(${target} PRIVATE ${modules})
+endfunction()
+
+# Adds the test `name`, which passes if the unit test `program` fails. Unlike WILL_FAIL, this accepts a failed
+# assertion, and rejects a missing program.
+function(qo_must_fail name program)
+    add_test(NAME ${name} CONFIGURATIONS thorough
+        COMMAND sh -c "test -x \"$0\" && ! QO_SEED=1 CMOCKA_TEST_ABORT=1 \"$0\"" $<TARGET_FILE:${program}>)
 endfunction()
 
 # qo_unit_finds(<module>/<file> MISTAKE <source> ...): adds a test that this unit test fails with a mistake.
@@ -83,10 +96,7 @@ function(qo_unit_finds path mistake)
     string(REPLACE "/" "_" original "${path}_test")
     string(TOLOWER "finds_${mistake}" name)
     qo_mutant(${original}_${name} ${original} ${mistake} ${ARGN})
-    # Unlike WILL_FAIL, this accepts a failed assertion, and rejects a missing program.
-    add_test(NAME ${path}/${name} CONFIGURATIONS thorough
-        COMMAND sh -c "test -x \"$0\" && ! QO_SEED=1 CMOCKA_TEST_ABORT=1 \"$0\""
-            $<TARGET_FILE:${original}_${name}>)
+    qo_must_fail(${path}/${name} ${original}_${name})
     set_tests_properties(${path}/${name} PROPERTIES LABELS "mutant;QO_MUTANT_${mistake}")
 endfunction()
 
@@ -94,6 +104,7 @@ endfunction()
 foreach(module common tls backup wire machine store apply render rehearsal feed consumers queues consensus/log consensus/links consensus rebuild engine client server tools gate)
     include(unit/${module}/tests.cmake OPTIONAL)
 endforeach()
+include(unit/apply/features.cmake)
 foreach(folder simulation rules support system/clients bench fuzz)
     add_subdirectory(${folder})
 endforeach()

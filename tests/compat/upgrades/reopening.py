@@ -9,6 +9,8 @@ import kit
 from .archives import checking
 
 RECEIPTS_MAX = 300  # Of the base story, which has thousands.
+# A further rewind would revive an erased order, and `cluster open` would then require manual steps.
+LOST_RECEIPTS = {"level8-followed.tar.xz": 1}
 PROBE = """
 machine: reopened
 version: 1
@@ -67,8 +69,9 @@ def check_opening(store, kept, lost=()):
 
 
 def check_restore(build, archive, scratch, results, unpack, address, level, receipts):
-    """Rewinds to the fourth receipt from the end, which is in the log of the backup."""
-    place, until = scratch / f"rewound-{archive.name.removesuffix('.tar.xz')}", receipts[-4]
+    """Rewinds to one of the last receipts, which are in the log of the backup."""
+    until = receipts[-1 - LOST_RECEIPTS.get(archive.name, 3)]
+    place = scratch / f"rewound-{archive.name.removesuffix('.tar.xz')}"
     with checking(build, archive, place, results, [address], {"level": level}) as store:
         unpack(archive, place / "backup")
         store.nodes.init("restore", "--from", place / "backup" / "followed", "--closed",

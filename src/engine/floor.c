@@ -78,11 +78,13 @@ floor_tick(struct engine *engine)
     }
     struct consensus_status status;
     consensus_status(engine->consensus, &status);
-    /* A member that replays an old log may belong to a cluster that is above the floor. */
-    bool is_catching_up =
+    /* A leader with this release raises the level in a moment. And a member that replays an old log
+     * may belong to a cluster that is above the floor. */
+    bool is_passing =
         status.leader_id != 0 &&
-        status.leader_committed_index > engine_applied_index(engine) + QO_READY_BEHIND_ENTRIES;
-    bool is_due = engine->next_floor_report_us != 0 && !is_catching_up;
+        (consensus_level_of(engine->consensus, status.leader_id) > engine->options.floor ||
+         status.leader_committed_index > engine_applied_index(engine) + QO_READY_BEHIND_ENTRIES);
+    bool is_due = engine->next_floor_report_us != 0 && !is_passing;
     if (is_due) {
         report_wait(engine, &status);
     }

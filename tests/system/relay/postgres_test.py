@@ -850,6 +850,8 @@ class Retention(Base):
                 self.create(f"ended-{machine}-{turn}", machine)
                 self.send(f"ended-{machine}-{turn}", "pay" if machine == "sale" else "end")
             self.cluster.advance(13 * 3600 if turn < 2 else 60)
+        # Otherwise `forget` would race with the comparison, once the copy has moved its hold.
+        self.call("order.forget", id="ended-day-2", reason="due soon")
         self.assertLess(1, self.first_seq("day"))
         self.assertLess(self.first_seq("day"), self.first_seq("hour"))
         running = self.empty_tables()

@@ -686,8 +686,7 @@ shows_its_token_to_each_node(void **state)
     (void)unlink(path);
 }
 
-/* Older programs call the function qo_client_open(), not the macro of that name. Their struct
- * qo_options ends before `token`, so the function must not read further. */
+/* The struct qo_options of an older program is shorter, so the library must not read further. */
 static void
 ignores_options_beyond_the_struct_of_an_old_program(void **state)
 {
@@ -698,7 +697,7 @@ ignores_options_beyond_the_struct_of_an_old_program(void **state)
     errno = 0;
     assert_null(qo_client_open(&options));
     assert_int_equal(errno, EINVAL);
-    struct qo_client *client = (qo_client_open)(&options);
+    struct qo_client *client = qo_client_open_sized(&options, offsetof(struct qo_options, token));
     assert_non_null(client);
     qo_client_close(client);
 

@@ -1,37 +1,22 @@
 """
 Goal: the gateway exports spans as docs/operate/gateway.md describes.
-Method: an HTTP server stores the exports. In CI, OpenTelemetry's own package decodes them.
+Method: an HTTP server stores the exports. OpenTelemetry's own package decodes them.
 """
 
-import importlib
 import itertools
 import socket
 import ssl
-import sys
-import sysconfig
 import time
 
-import pytest
+from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest
 
 from harness import eventually, gate
 from system.gate import market
 from system.gate.outbound import webhooks_test
-from system.relay import brokers
 
 TRACE, PARENT = "4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"
 SAMPLED = f"00-{TRACE}-{PARENT}-01"
-PROTO_VERSION = "1.27.0"
 
-
-def load_decoder():
-    def install(directory):
-        brokers.download([sys.executable, "-m", "pip", "install", "--quiet", "--only-binary", ":all:",
-                          "--target", str(directory), f"opentelemetry-proto=={PROTO_VERSION}"], directory)
-
-    name = f"opentelemetry-{PROTO_VERSION}-python{sysconfig.get_python_version()}"
-    sys.path.insert(0, str(brokers.cached(name, install)))
-    module = importlib.import_module("opentelemetry.proto.collector.trace.v1.trace_service_pb2")
-    return module.ExportTraceServiceRequest.FromString
 
 
 def attributes(holder):
@@ -199,10 +184,9 @@ class Owners(market.MarketTest):
         self.assertEqual(sum(body.count(bytes.fromhex(TRACE)) for body in bodies), sampled + 1)
 
 
-@pytest.mark.step("brokers")
 class Decoded(TracesTest):
     def test_requests_and_webhooks(self):
-        decode, spans = load_decoder(), []
+        decode, spans = ExportTraceServiceRequest.FromString, []
         exports, attempts = self.trace_an_order()
         for _, body in exports:
             (batch,) = decode(body).resource_spans

@@ -71,6 +71,12 @@ server_of(unsigned id)
 }
 
 bool
+server_leads(const struct server *server)
+{
+    return engine_leads(server->engine, true);
+}
+
+bool
 server_rebuilds(const struct server *server)
 {
     return rebuild_progress(server->rebuild).from != 0;

@@ -76,6 +76,8 @@ void server_ask(struct server *server, const struct request *request);
 void server_turn(struct server *server);
 struct server *server_of(unsigned id);
 
+/* Returns whether the member answers the requests that need the leader. */
+bool server_leads(const struct server *server);
 /* Returns whether the member is fetching the state of another one. */
 bool server_rebuilds(const struct server *server);
 

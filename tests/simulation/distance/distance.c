@@ -13,6 +13,7 @@
 #include "distance/cases.h"
 #include "faults/network.h"
 #include "media/disk.h"
+#include "server.h"
 #include "state.h" /* Of consensus. */
 #include "story.h"
 
@@ -67,7 +68,8 @@ distance_leader(void)
 {
     for (unsigned id = 1; id <= members_count(); id++) {
         bool is_frozen = member_stopped_until_us(id) > events_now_us();
-        if (!is_frozen && member_leads(id) && consensus_is_ready(member_consensus(id))) {
+        if (!is_frozen && member_leads(id) && consensus_is_ready(member_consensus(id)) &&
+            server_leads(server_of(id))) {
             return id;
         }
     }

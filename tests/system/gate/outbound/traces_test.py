@@ -18,7 +18,6 @@ TRACE, PARENT = "4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"
 SAMPLED = f"00-{TRACE}-{PARENT}-01"
 
 
-
 def attributes(holder):
     return {one.key: getattr(one.value, one.value.WhichOneof("value")) for one in holder.attributes}
 

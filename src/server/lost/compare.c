@@ -1,6 +1,7 @@
 /* Compares two policies. See policy.h. Thread: main. */
 #include <string.h>
 
+#include "common/level.h"
 #include "policy.h"
 #include "report.h"
 
@@ -199,7 +200,9 @@ void
 policy_compare(const json_t *before, const json_t *after, json_t *report)
 {
     const struct pair policies = {.before = before, .after = after};
-    if (number_of(after, "level") > number_of(before, "level")) {
+    /* The restored cluster rises to the floor by itself, and `cluster upgrade` would go further. */
+    if (number_of(after, "level") > number_of(before, "level") &&
+        number_of(after, "level") > LEVEL_FLOOR) {
         report_add(report, "commands", json_pack("[s, s]", "cluster", "upgrade"));
     }
     if (differs(policies, "access_on") && json_is_true(json_object_get(after, "access_on"))) {

@@ -22,4 +22,4 @@ class BelowTheFloor(harness.Test):
         harness.eventually(lambda: self.ctl("cluster", "status", status=None).returncode == 0,
                            what="the start")
         self.assertRegex(self.ctl("cluster", "status", "--check", status=1).stdout,
-                         "no leader: .*; level too low: .* start a majority with this release")
+                         "no leader: .*; level too low: .* upgrade the remaining members")

@@ -5,7 +5,9 @@
  */
 #include "support/test.h"
 
+#include "common/level.h"
 #include "lost/losses.h"
+#include "lost/policy.h"
 #include "lost/report.h"
 #include "unit/apply/support.h"
 
@@ -95,10 +97,26 @@ notes_the_events_after_a_fork(void **state)
     }
 }
 
+static void
+suggests_no_upgrade_for_the_step_to_the_floor(void **state)
+{
+    (void)state;
+    for (unsigned level = LEVEL_FLOOR; level <= LEVEL_NEWEST; level++) {
+        json_t *before = json_pack("{s:i}", "level", (int)LEVEL_12);
+        json_t *after = json_pack("{s:i}", "level", (int)level), *report = report_new();
+        policy_compare(before, after, report);
+        assert_int_equal(json_array_size(json_object_get(report, "commands")), level > LEVEL_FLOOR);
+        json_decref(before);
+        json_decref(after);
+        json_decref(report);
+    }
+}
+
 int
 main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(reports_a_full_list),
-                                       cmocka_unit_test(notes_the_events_after_a_fork)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(reports_a_full_list), cmocka_unit_test(notes_the_events_after_a_fork),
+        cmocka_unit_test(suggests_no_upgrade_for_the_step_to_the_floor)};
     return cmocka_run_group_tests_name("server/losses", tests, NULL, NULL);
 }

@@ -94,8 +94,8 @@ add_low_level(struct status *status)
         buf_clear(&status->health);
     }
     buf_format(&status->health,
-               "%slevel too low: nodes of this release serve no clients below level %d; start a "
-               "majority with this release, or run `cluster upgrade` if the others run 0.9.0",
+               "%slevel too low: nodes of this release serve no clients below level %d; upgrade "
+               "the remaining members, or run `cluster upgrade` if the others run 0.9.0",
                status->is_healthy ? "" : "; ", (int)LEVEL_FLOOR);
     status->is_healthy = false;
 }
@@ -109,7 +109,7 @@ describe_health(struct ctl *ctl, json_t *answers, struct status *status)
     const char *leader = view_leader(status->newest);
     bool is_shown = ctl->format == FORMAT_TABLE || ctl->given[KEY_CHECK];
     status->is_healthy = health_describe(status->members, leader, &status->health);
-    if (view_is_stalled(ctl, status->newest)) {
+    if (!is_below_floor(status->newest) && view_is_stalled(ctl, status->newest)) {
         buf_clear(&status->health);
         buf_format(&status->health, "stalled: no majority stores new entries, so writes time out; "
                                     "check the disks of the voters");

@@ -58,7 +58,8 @@ def caller(role: str) -> Callable[[str], Awaitable[str]]:
     """Returns a dependency that requires a JWT with this role, and yields its subject."""
     async def verify(authorization: str = Header("")) -> str:
         try:
-            claims = jwt.decode(authorization.removeprefix("Bearer "), os.environ["LOGIN_KEY"], ["ES256"],
+            key = jwt.Key.load(os.environ["LOGIN_KEY"], "ES256")
+            claims = jwt.decode(authorization.removeprefix("Bearer "), key, ["ES256"],
                                 issuer="demo", audience="quorder")
         except jwt.InvalidTokenError as error:
             raise HTTPException(401, "Log in first.") from error

@@ -46,7 +46,7 @@ class EmptyValues(unittest.TestCase):
     def test_an_abbreviation_fails_and_names_the_option(self) -> None:
         for tool in TOOLS:
             self.assertIn("did you mean '--endpoints'?", self.usage_error(*tool, "--endp", "a:1"))
-        self.assertIn("did you mean --output?", self.usage_error(*FORGET, "--out", "json"))
+        self.assertIn("did you mean --output?", self.usage_error(*FORGET, "--cluster=a", "--out", "json"))
         self.assertIn("'--timeout' or '--token-file' or '--trace'?", self.usage_error(*FORGET, "--t", "1s"))
         self.assertIn("did you mean '--data'?", self.usage_error(SERVER, "--dat", "node"))
 

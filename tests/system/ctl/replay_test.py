@@ -46,7 +46,7 @@ class Replay(notifications_test.Base):
 
     def test_a_reset_can_be_reverted(self):
         _, dead, first, second = self.make_backlog()
-        out, err = ctl("-e", self.cluster.address(1), "consumer", "--sin=2030-01-01", "reset", self.name)
+        out, err = ctl("-e", self.cluster.address(1), "consumer", "--since=2030-01-01", "reset", self.name)
         self.assertEqual((out, self.seqs()), ("", []))
         self.assertIn(f"-e {self.cluster.address(1)} ", err)
         self.follow_advice(err)

@@ -454,7 +454,7 @@ class Tools(harness.Test):
         self.assertRegex(done.stdout, rf"process {gone.pid} +\? us of CPU")
 
     def test_speed_rejects_unknown_measurements(self):
-        done = harness.run([harness.ROOT / "tests" / "speed", "nothing"], capture_output=True,
+        done = harness.run([harness.ROOT / "tests/bench/speed", "nothing"], capture_output=True,
                            text=True, timeout=harness.HANG, check=False)
         self.assertEqual((done.returncode, done.stdout), (2, ""))
         self.assertIn("there is no measurement 'nothing'", done.stderr)

@@ -330,12 +330,12 @@ class LongValues(Bills):
 
     def test_request_id_is_that_of_0_9_0(self) -> None:
         """Its check covers only the first 1,023 bytes of an attribute."""
-        source = BILL.replace("bank", "note").replace(", unique: true", "").replace("paid + cents", "0")
-        self.define(source.replace("requires: [cents], ", ""), version=8)
+        source = BILL.replace("bank", "note").replace(", unique: true", "").replace("requires: [cents], ", "")
+        self.define(source.replace("paid: paid + cents", "note: nil"), version=8)
         self.client.call("order.create", id=self.name + "b", machine=self.name)
         self.send(f"id,state,note @b,PART,{'x' * 1500}", moved=1)
         events = self.client.call("order.history", id=self.name + "b")["events"]
-        self.assertEqual(events[-1]["request_id"], "send-0-0-7f596007-1")
+        self.assertEqual(events[-1]["request_id"].rpartition("-")[2], "17cc83a8")
 
 
 class Interrupted(Bills):

@@ -429,7 +429,7 @@ class Access(harness.Test):
         with self.root() as root:  # An operator still sees why the effect has failed.
             self.assertIn("OPENED", repr(root.call("order.refusals", id="c-1")))
 
-    def test_warnings_about_roles_end_with_access_control(self):
+    def test_warnings_about_actors_end_with_access_control(self):
         def warnings():
             with self.root() as root:
                 return [repr(root.call("machine.put", source=source)).count("only while access control")
@@ -440,7 +440,7 @@ class Access(harness.Test):
                                 "--secret-file", self.secret_file, "machine", "put", "-"], input=source,
                                check=True, capture_output=True, text=True, timeout=harness.HANG).stderr
 
-        self.assertEqual(warnings(), [1, 1])
+        self.assertEqual(warnings(), [0, 1])  # Only EXPENSE has a condition on `actor`.
         self.assertNotIn("only while access control", printed(TICKET))
         self.assertIn("only while access control", printed())
         self.turn_on()

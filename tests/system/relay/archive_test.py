@@ -190,7 +190,7 @@ class Files(Base):
                 (2, "only for dir:", "out", "n", "--to", kafka, "--without-personal"),
                 (2, "--require-queue is only", "out", "n", "--to", kafka, "--require-queue"),
                 (2, "needs HOST:PORT", "out", "n", "--to", kafka, "--metrics-listen", "7490"),
-                (2, "--refused is only for in", "out", "n", "--to", kafka, "--re", "r"),
+                (2, "--refused is only for in", "out", "n", "--to", kafka, "--refused", "r"),
                 (2, "only for amqps://", "out", "n", "--to", amqp, "--amqp-ca-file", "x"),
                 (1, "line 3: No such configuration", "out", "n", "--to", kafka, "--kafka-config", settings),
                 (1, "--password-file", "out", "n", "--to", amqp, "--password-file", f"{settings}.missing"),

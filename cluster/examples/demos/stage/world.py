@@ -71,7 +71,7 @@ class World:
 
     def sign(self, role: str, person: str) -> str:
         return jwt.encode({"iss": "demo", "aud": "quorder", "role": role, "sub": person,
-                           "exp": int(time.time()) + JWT_SECONDS}, self.key, "ES256")
+                           "exp": int(time.time()) + JWT_SECONDS}, jwt.Key.load(self.key, "ES256"), "ES256")
 
     async def request(self, method: str, url: str, **options: Any) -> httpx.Response:
         """Repeats a request until its answer is final."""

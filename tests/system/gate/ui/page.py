@@ -87,7 +87,9 @@ class PageTest(gate.GateTest):
     def fill(self, **fields):
         """Fills in the fields of a dialog."""
         for name, text in fields.items():
-            self.browser.run(f"document.querySelector('#ask [name={name}]').value = {json.dumps(text)}")
+            # A name such as `length` gets a space, so that it hides no property of the form.
+            selector = f'#ask :is([name={name}], [name="{name} "])'
+            self.browser.run(f"document.querySelector('{selector}').value = {json.dumps(text)}")
 
     def enter(self, selector, text):
         """Replaces the text of a field by typing."""

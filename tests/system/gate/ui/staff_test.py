@@ -228,7 +228,7 @@ class Staff(page.PageTest):
         self.see("remind to mail", "#failures")
         self.assertEqual(self.text("#failures").count(f"{MARKUP} last"), 2)
         self.assertNotIn("Retry", self.text("#failures"))
-        self.open("#shop//last?show=consumers")
+        self.open("#shop//last")
         self.see("create to mail", "#failures")
         self.picture("failures")
         self.click("#failures button", "Skip")

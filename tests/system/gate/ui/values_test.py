@@ -72,8 +72,10 @@ attributes:
   contains:  {type: string}
   elements:  {type: integer}
   onsubmit:  {type: string}
-states: {__proto__: {}, constructor: {}}
-events: {valueOf: {from: __proto__, to: constructor, accepts: [__proto__, contains, elements, onsubmit]}}
+states: {__proto__: {}, constructor: {}, hasOwnProperty: {final: true}}
+events:
+  valueOf: {from: __proto__, to: constructor, accepts: [__proto__, contains, elements, onsubmit]}
+  toJSON:  {from: constructor, to: hasOwnProperty}
 """
 
 

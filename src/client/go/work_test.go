@@ -212,7 +212,9 @@ func TestAJobKeepsItsLeaseIfTheFirstHelloHadAnEarlyEpoch(t *testing.T) {
 				events.Add(1)
 			}
 			epoch = epochs[1]
-			// For machine.get, this is also the answer of a node that does not list the events.
+			if method == "machine.get" {
+				return map[string]any{"events": []string{"cook", "serve", "spoil"}}
+			}
 			return map[string]any{"from": "COOKING", "to": "SERVED", "version": 3}
 		})
 		is(t, cook(ctx, q, func(context.Context, *quorder.Job) (quorder.Attributes, error) {

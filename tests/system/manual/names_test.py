@@ -24,9 +24,11 @@ SCRIPTS = {"quorder-local": "cluster/packaging/archive/quorder-local", "cluster/
 OPTION = re.compile(r"(?<![\w-])--[a-z][a-z0-9-]*")
 DIRECTORIES = ("/dev/", "/etc/", "/opt/", "/proc/", "/run/", "/srv/", "/tmp/", "/usr/", "/var/")
 # Names that belong to other software.
-FOREIGN = {"/v1/traces", "--allow-downgrades", "--force-confold", "--volumes", "--immutable", "--size-only",
-           "add_subdirectory", "commit_delay", "content_type", "current_date", "https_proxy",
-           "kubernetes_sd_configs", "relabel_configs", "user_id"}
+FOREIGN = {"/v1/traces", "--volumes", "--immutable", "--size-only",
+           "add_subdirectory", "commit_delay", "content_type", "current_date", "find_package",
+           "https_proxy", "kubernetes_sd_configs", "relabel_configs", "user_id"}
+# Options of earlier releases, which the upgrade steps name.
+REMOVED = {"--run", "--to-version"}
 # Names that a program derives from an example.
 DERIVED = {"order_no", "order_view", "pay_2", "pay_operation", "post_orders", "work_then_serve"}
 
@@ -113,7 +115,7 @@ def unknown_in(text):
         key = re.fullmatch(r"(?!quorder_)([a-z]+(?:_[a-z0-9]+)+)(?: ?[:=].*)?", span)
         if key:
             unknown |= {key[1]} - other_names() - examples
-    return unknown - FOREIGN - DERIVED
+    return unknown - FOREIGN - REMOVED - DERIVED
 
 
 class Names(unittest.TestCase):

@@ -102,8 +102,9 @@ suggests_no_upgrade_for_the_step_to_the_floor(void **state)
 {
     (void)state;
     for (unsigned level = LEVEL_FLOOR; level <= LEVEL_NEWEST; level++) {
-        json_t *before = json_pack("{s:i}", "level", (int)LEVEL_12);
-        json_t *after = json_pack("{s:i}", "level", (int)level), *report = report_new();
+        json_t *before = json_pack("{s:i, s:b}", "level", (int)LEVEL_12, "access_on", 0);
+        json_t *after = json_pack("{s:i, s:b}", "level", (int)level, "access_on", 0);
+        json_t *report = report_new();
         policy_compare(before, after, report);
         assert_int_equal(json_array_size(json_object_get(report, "commands")), level > LEVEL_FLOOR);
         json_decref(before);

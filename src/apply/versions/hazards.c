@@ -15,9 +15,10 @@ enum { HAZARD_MESSAGE_SIZE = 512 };
 const char *
 hazard_name(enum hazard_kind kind)
 {
-    static const char *const names[HAZARD_KINDS] = {"timeout", "enters",  "stock",    "values",
-                                                    "rules",   "refused", "outdated", "consumer",
-                                                    "effect",  "owners",  "erasure",  "retention"};
+    static const char *const names[HAZARD_KINDS] = {
+        "timeout",  "enters", "stock",  "values",  "rules",     "refused", "outdated",
+        "consumer", "effect", "owners", "erasure", "retention", "stuck",   "stale",
+        "minutes",  "spends", "filter", "hold",    "backlog",   "expired", "open"};
     return names[kind];
 }
 
@@ -154,4 +155,16 @@ hazards_add_timeout(struct hazards *hazards, struct order_side after, uint32_t t
     struct bytes state = machine_state_name(after.machine, after.state);
     hazards_add(hazards, HAZARD_TIMEOUT, "the timeout `%.*s` of `%.*s` fires at once",
                 BYTES_FORMAT(event), BYTES_FORMAT(state));
+}
+
+void
+hazards_put_names(struct buf *out, uint32_t kinds)
+{
+    const char *separator = "";
+    for (enum hazard_kind kind = 0; kind < HAZARD_KINDS; kind++) {
+        if ((kinds >> kind & 1U) != 0) {
+            buf_format(out, "%s%s", separator, hazard_name(kind));
+            separator = ",";
+        }
+    }
 }

@@ -1,6 +1,6 @@
 /*
- * hazards: the consequences of an upload, a migration or a correction for one order, which its
- * author may not expect. docs/build/versions.md lists them.
+ * hazards: the harmful consequences of a command, which its sender must accept explicitly.
+ * docs/reference/hazards.md lists them.
  *
  * Only the kinds influence a decision. The messages are never stored, and may change.
  *
@@ -30,12 +30,31 @@ enum hazard_kind {
     HAZARD_OWNERS,
     HAZARD_ERASURE,
     HAZARD_RETENTION,
+    /* Flaws of the uploaded definition itself. */
+    HAZARD_STUCK,
+    HAZARD_STALE,
+    HAZARD_MINUTES,
+    HAZARD_SPENDS,
+
+    /* Each of these belongs to one other command. */
+    HAZARD_FILTER,
+    HAZARD_HOLD,
+    HAZARD_BACKLOG,
+    HAZARD_EXPIRED,
+    HAZARD_OPEN,
     HAZARD_KINDS,
 };
+
+/* Sets of kinds, with one bit for each. */
+#define HAZARDS_OF_MIGRATION ((1U << HAZARD_REFUSED) - 1)
+#define HAZARDS_OF_PLAN ((1U << HAZARD_FILTER) - 1)
 
 const char *hazard_name(enum hazard_kind kind);
 /* Returns HAZARD_KINDS for an unknown name. */
 enum hazard_kind hazard_find(struct bytes name);
+
+/* Appends the names of the kinds, separated by commas. */
+void hazards_put_names(struct buf *out, uint32_t kinds);
 
 /* Returns the kinds that the `accepted` ones allow, one bit for each. */
 uint32_t hazards_allowed_by(uint32_t accepted);

@@ -1,0 +1,20 @@
+/*
+ * consent: the rule for harm. A command that knows of a hazard changes nothing, unless --accept
+ * names its kind.
+ *
+ * Thread: main.
+ */
+#ifndef CTL_CLI_CONSENT_H
+#define CTL_CLI_CONSENT_H
+
+#include "apply/hazards.h"
+#include "ctl.h"
+
+/* Sets one bit for each kind of --accept. Returns false after printing one that is not `known`. */
+bool consent_read(const struct ctl *ctl, uint32_t known, uint32_t *accepted_out);
+
+/* Returns EXIT_OK if all hazards are accepted. Otherwise prints the others, and how to accept them,
+ * and returns EXIT_REFUSED. */
+int consent_check(const struct hazards *found, uint32_t accepted);
+
+#endif

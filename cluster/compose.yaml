@@ -1,5 +1,6 @@
 # Runs three nodes on 127.0.0.1, ports 7401 to 7403, and the web UI on http://127.0.0.1:7480/.
-# In this directory: docker compose up. See "Containers" in docs/operate/install.md.
+# Access control is off, so this file is for development. In this directory: docker compose up.
+# See "Containers" in docs/operate/install.md.
 name: quorder
 
 x-environment: &environment

@@ -15,7 +15,7 @@
 # The config map allows nodes to initialize empty volumes. Once it is deleted, a pod with an empty volume
 # can only join as a new member (docs/operate/runbooks/replace-a-lost-volume.md). Programs in the same
 # namespace connect to quorder-0.quorder:7401,quorder-1.quorder:7401,quorder-2.quorder:7401, or to
-# http://quorder-gate:7480.
+# http://quorder-gate:7480. They need a token, because access control is on.
 apiVersion: v1
 kind: Service
 metadata:
@@ -144,7 +144,6 @@ metadata:
   name: quorder-gate
   labels: {app: quorder-gate}
 spec:
-  # Turn on access control (docs/operate/security.md) before you expose this service.
   selector: {app: quorder-gate}
   ports:
     - {name: http, port: 7480}

@@ -304,6 +304,14 @@ groups:
           summary: "The disk of {{ $labels.instance }} is ten times slower than those of the other members"
           description: "Other members lead, so clients are not affected. They will be if another member fails."
 
+      - alert: QuorderInsecure
+        expr: max by (cluster, job) (quorder_insecure) == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The cluster serves a network without access control"
+          description: "Anyone who can reach a node can read, change and erase all orders. Follow docs/operate/security.md."
+
       - alert: QuorderCertificateExpires
         expr: quorder_tls_certificate_expiry_seconds - time() < 14 * 86400
         for: 1m

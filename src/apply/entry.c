@@ -129,6 +129,7 @@ static const struct field definition_table[] = {
 static const struct field level_table[] = {
     FIELD(command, U8, level),
     FIELD(command, LE32, ends_epoch),
+    FIELD(command, FLAG, secures),
 };
 static const struct field pause_table[] = {
     FIELD(command, FLAG, resumes),

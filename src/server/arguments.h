@@ -18,10 +18,12 @@ enum { EXIT_USAGE = 2 };
 
 struct arguments {
     struct config config;
+    const char *config_path; /* The last --config, or NULL. */
     bool dev;
     const char *listen_any_port; /* --listen, if its port is 0. It is not in `config` then. */
-    bool has_id, has_shards, has_cluster, has_until, has_memory_bytes;
+    bool has_id, has_shards, has_cluster, has_until, has_memory_bytes, has_secret_flag;
     /* The next fields are options of the subcommands that their comments name. */
+    bool insecure;                 /* init */
     const char *from;              /* join, restore */
     bool replace;                  /* join, restore */
     bool standby, no_start;        /* join */
@@ -34,6 +36,7 @@ struct arguments {
     /* The name of the last flag that gave a setting (config.h) other than --data and
      * --memory-bytes, or NULL. Commands that accept no settings use it in their error message. */
     const char *setting;
+    const char *setting_except_secret; /* The same, but ignores --secret-file. */
     struct consensus_identity identity;
 };
 

@@ -72,25 +72,92 @@ make_directory(const char *directory, const struct consensus_identity *identity)
     }
 }
 
+/* Returns an address of the new cluster that is not loopback, or NULL. */
+static const char *
+find_network_address(const struct arguments *arguments)
+{
+    const char *listen = arguments->config.node.listen;
+    for (uint32_t i = 0; i < arguments->identity.members_count; i++) {
+        if (!address_names_loopback(arguments->identity.members[i].address)) {
+            return arguments->identity.members[i].address;
+        }
+    }
+    return listen != NULL && !address_names_loopback(listen) ? listen : NULL;
+}
+
+/* Decides whether the new cluster starts with access control, and exits if its settings do not
+ * allow that. */
+static void
+choose_access(struct arguments *arguments)
+{
+    struct config *config = &arguments->config;
+    const char *address = find_network_address(arguments);
+    char why[CONFIG_WHY_MAX];
+    arguments->identity.secured =
+        (address != NULL || config->secret_file != NULL) && !arguments->insecure;
+    if (!arguments->identity.secured) {
+        return;
+    }
+    if (config->secret_file == NULL) {
+        (void)snprintf(why, sizeof why,
+                       "%s is a network address, so the cluster needs a secret for access control: "
+                       "pass --secret-file or --config (docs/operate/security.md). To give full "
+                       "access to anyone who can reach it, pass --insecure on every member",
+                       address);
+        arguments_reject(why, NULL);
+    }
+    if (!secret_read(config->secret_file, &config->secret, why)) {
+        arguments_reject(why, NULL);
+    }
+}
+
+static void
+print_first_steps(const struct arguments *arguments)
+{
+    const char *directory = arguments->config.node.directory;
+    const char *secret = arguments->config.secret_file;
+    (void)printf("%s is member %u of cluster %s. Start it with\n  quorderd --data %s", directory,
+                 arguments->identity.node_id, arguments->identity.cluster_id, directory);
+    if (arguments->config_path != NULL) {
+        (void)printf(" --config %s", arguments->config_path);
+    }
+    if (arguments->has_secret_flag) {
+        (void)printf(" --secret-file %s", secret);
+    }
+    (void)putchar('\n');
+    if (arguments->identity.secured) {
+        (void)printf("Access control is on. Once the cluster runs, create the first token with\n"
+                     "  quorderctl -e %s --secret-file %s%s access put admin "
+                     "--may read,write,amend,operate,admin\n",
+                     arguments->identity.members[0].address, secret,
+                     arguments->config.node.tls.cert != NULL ? " --ca-file CA_FILE" : "");
+    }
+}
+
 /* quorderd init */
 static int
 run_init(int count, char **values)
 {
     struct arguments arguments;
+    char why[CONSENSUS_TEXT_MAX];
     arguments_parse(&arguments, count, values);
+    const char *setting = arguments.setting_except_secret;
     if (arguments.config.node.directory == NULL || !arguments.has_cluster || !arguments.has_id ||
         arguments.identity.members_count == 0) {
         arguments_reject("init needs --data, --cluster, --id and --member for each initial member",
                          NULL);
     }
-    if (arguments.setting != NULL || arguments.has_memory_bytes) {
+    if (setting != NULL || arguments.has_memory_bytes) {
         arguments_reject("init does not store settings; pass this option when you start the node",
-                         arguments.setting != NULL ? arguments.setting : "memory-bytes");
+                         setting != NULL ? setting : "memory-bytes");
     }
+    /* An invalid address must not be reported as a network address. */
+    if (consensus_identity_fault(&arguments.identity, why) != NULL) {
+        arguments_reject(why, NULL);
+    }
+    choose_access(&arguments);
     make_directory(arguments.config.node.directory, &arguments.identity);
-    (void)printf("%s is member %u of cluster %s. Start it with\n  quorderd --data %s\n",
-                 arguments.config.node.directory, arguments.identity.node_id,
-                 arguments.identity.cluster_id, arguments.config.node.directory);
+    print_first_steps(&arguments);
     return 0;
 }
 
@@ -294,7 +361,7 @@ run_check_config(int count, char **values)
     }
     config_init(&config);
     if (!config_read(&config, values[1], why) || !config_check(&config, why) ||
-        !config_read_files(&config, why)) {
+        !config_read_files(&config, why) || !config_check_tls_choice(&config, why)) {
         exit_with_reason(FATAL_CONFIG, why);
     }
     uint64_t limit = memory_limit(), needed = budget_divide(&config.node, limit);
@@ -408,6 +475,30 @@ prepare_dev(struct arguments *arguments)
     make_directory(arguments->config.node.directory, identity);
 }
 
+/* Ends the process if the settings are insecure for a new cluster. An existing or restored cluster
+ * only gets a warning, because it must start with the settings of an earlier release. */
+static void
+check_security(const struct config *config)
+{
+    struct consensus_identity identity;
+    char why[CONFIG_WHY_MAX];
+    if (!consensus_read_identity(config->node.directory, &identity)) {
+        return; /* loop_run() reports the reason. */
+    }
+    if (identity.secured && config->secret_file == NULL) {
+        exit_with_reason(FATAL_CONFIG,
+                         "this cluster was created with access control, which needs secret_file");
+    }
+    if (config_check_tls_choice(config, why)) {
+        return;
+    }
+    if (identity.secured ||
+        (identity.joined_index == 0 && consensus_directory_is_unused(config->node.directory))) {
+        exit_with_reason(FATAL_CONFIG, why);
+    }
+    log_line(LOG_WARN, "tls_optional", "text=\"%s\"", why);
+}
+
 /* Opens /dev/null in place of each closed standard stream. Otherwise the next file or socket would
  * get its descriptor, and everything that is printed would go there. */
 static void
@@ -473,5 +564,6 @@ main(int count, char **values)
             arguments.config.node.directory, arguments.config.node.directory);
         return 0;
     }
+    check_security(&arguments.config);
     loop_run(&arguments.config.node);
 }

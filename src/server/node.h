@@ -71,6 +71,7 @@ struct node {
     const struct consensus_identity *identity;
     struct store *store;
     int64_t started_us;
+    bool is_on_network; /* The node listens, and not on a loopback address. */
 
     /* The parts. */
     struct engine *engine;

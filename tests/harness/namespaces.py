@@ -101,7 +101,7 @@ class NamespaceCluster(harness.Cluster):
         members = [word for n in self.all() for word in ("--member", f"{n}={self.address(n)}")]
         for n in self.all():
             run(str(harness.SERVER), "init", "--data", str(self.data(n)), "--id", str(n),
-                "--cluster", f"namespaces-{os.getpid()}", *members)
+                "--cluster", f"namespaces-{os.getpid()}", "--insecure", *members)
         for n in self.all():
             self.start_host(n)
         self.leader()

@@ -195,7 +195,8 @@ class Deployment:
         self.office.run(self.manual.line("first-cluster", "access put admin", {"$ ": ""}), self.variables())
         for name, rights in PRINCIPALS.items():
             self.operate(f"quorderctl access put {name} {rights} >{name}.token")
-        self.operate("quorderctl access on")
+        if self.is_last_release:
+            self.operate("quorderctl access on")
 
     def join(self, host, option=""):
         self.operate(self.manual.block("runbooks/add-a-member", "quorderd join", {

@@ -65,7 +65,6 @@ class Disaster(Pods):
         self.ctl(f"machine put {ROOT / 'cluster/definitions/payment.yaml'}")
         self.ctl("access put ann --may admin")
         self.tokens = {name: self.ctl(f"access put {name} --may read").strip() for name in ("shop", "leaked")}
-        self.ctl("access on")
         self.create_order("p-1")
         self.follow("Back up")
         self.follow("Start the backup")

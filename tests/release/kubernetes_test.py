@@ -257,8 +257,7 @@ class LostVolume(Pods):
             self.wait_until_ready(process)
         self.ctl(f"machine put {ROOT / 'cluster/definitions/payment.yaml'}")
         self.ctl("order create p-1 payment -a amount_cents:=100 -a currency=EUR -a customer_id=c-1")
-        self.ctl("access put ann --may admin")
-        self.ctl("access on")
+        self.assertIn("unauthorized", self.execute("quorder-0", "quorderctl order get p-1").stderr)
         self.wait_until_ready(gateway, GATEWAYS)
 
         pods["quorder-1"].kill()

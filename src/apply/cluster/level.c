@@ -10,6 +10,7 @@
 #include "common/assert.h"
 #include "common/level.h"
 #include "store/closure.h"
+#include "store/principals.h"
 
 /* Returns the number of the new epoch: the time of the log entry in seconds, which is the same on
  * all members. If that is not above the last epoch, returns the last epoch plus 1. */
@@ -66,6 +67,12 @@ level_execute(struct apply *apply, uint32_t number, const struct command *comman
         /* Only a new cluster sets its level and starts an epoch with one command. */
         if (outcome->changed && applied->level >= FEATURE_LINEAGE) {
             store_put_lineage(apply->store, applied->epoch);
+        }
+        /* This is part of the first command, because nodes serve clients as soon as they have
+         * executed it, and because it must have no effect if a later leader proposes it again. */
+        if (command->secures) {
+            store_set_access(apply->store, true);
+            trail_add(apply, number, 0, TRAIL_ACCESS, 1);
         }
         /* The cluster was restored or recovered, so it may be a copy of a cluster that is still
          * running. Its consumers are stopped, because otherwise both clusters would send the same

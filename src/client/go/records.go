@@ -504,6 +504,8 @@ type Status struct {
 	TimeoutsPaused bool `json:"timeouts_paused,omitempty"`
 	// While the cluster is closed after a restore or a recovery: the id of the closure.
 	Closed string `json:"closed,omitempty"`
+	// True while this node listens on a network address without access control; otherwise missing.
+	Insecure bool `json:"insecure,omitempty"`
 }
 
 // OlderTool is a gateway or relay. Those with the same release and host are listed once.

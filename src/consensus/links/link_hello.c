@@ -141,10 +141,9 @@ hello_explain(enum hello_refusal reason, const struct hello *own, const struct h
                    self, other);
         break;
     case REFUSED_ORIGIN:
-        WRITE_TEXT("members %u and %u were created with different members, shards or epochs: "
-                   "compare the arguments of `quorderd init` or `restore`, or delete the old "
-                   "directory after "
-                   "`quorderd recover`",
+        WRITE_TEXT("members %u and %u were created with different members, shards, epochs or "
+                   "--insecure: compare the arguments of `quorderd init` or `restore`, or delete "
+                   "the old directory after `quorderd recover`",
                    self, other);
         break;
     case REFUSED_SECRET_MISSING:

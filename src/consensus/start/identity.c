@@ -11,7 +11,8 @@
 #include "reason.h"
 
 static const char file_name[] = "identity";
-/* "QIO1": the file format for a member of the cluster's initial configuration. */
+/* "QIO1": the file format for a member of the cluster's initial configuration. If the member
+ * is `secured`, a byte with the value 1 follows. */
 static const uint32_t first_magic = 0x314f4951;
 /* "QIO2": the longer format, which also has `joined_index` and the fields after it. */
 static const uint32_t joined_magic = 0x324f4951;
@@ -36,6 +37,8 @@ encode_identity(const struct consensus_identity *identity, struct buf *buf)
         buf_put_le64(buf, identity->joined_origin);
         buf_put_le32(buf, identity->last_id);
         buf_put_u8(buf, identity->recovered ? 1 : 0);
+    } else if (identity->secured) {
+        buf_put_u8(buf, 1);
     }
 }
 
@@ -78,6 +81,8 @@ decode_identity(struct bytes bytes, bool joined, struct consensus_identity *iden
         identity->joined_origin = cursor_le64(&cursor);
         identity->last_id = cursor_le32(&cursor);
         identity->recovered = cursor_u8(&cursor) != 0;
+    } else if (!cursor.failed && !cursor_done(&cursor)) {
+        identity->secured = cursor_u8(&cursor) != 0;
     }
     return cursor_done(&cursor) && !failed;
 }
@@ -222,5 +227,6 @@ consensus_origin(const struct consensus_identity *identity)
     for (uint32_t i = 0; i < identity->members_count; i++) {
         put_le32(bytes + 12 + (size_t)4 * i, ids[i]);
     }
-    return hash_xxh64(bytes_make(bytes, 12 + (size_t)4 * identity->members_count));
+    return hash_xxh64(bytes_make(bytes, 12 + (size_t)4 * identity->members_count)) ^
+           (identity->secured ? 1 : 0);
 }

@@ -240,6 +240,15 @@ consensus_init_directory(const char *directory, const struct consensus_identity 
 
 /* -- Opening ----------------------------------------------------------------------------------- */
 
+bool
+consensus_directory_is_unused(const char *directory)
+{
+    uint8_t file[CHECKED_BYTES_MAX];
+    struct bytes count;
+    return checked_read(directory, "boot", boot_magic, file, &count) &&
+           count.size == sizeof(uint64_t) && get_le64(count.data) == 0;
+}
+
 static void
 count_boot(const char *directory, struct consensus_identity *identity)
 {

@@ -1,12 +1,14 @@
 /* See address.h. Thread: any. */
 #include "process/address.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "common/dial.h"
@@ -52,6 +54,39 @@ address_resolve(const char *address, struct sockaddr_storage *out, char *why_out
     memcpy(out, found->ai_addr, found->ai_addrlen);
     freeaddrinfo(found);
     return true;
+}
+
+static bool
+is_loopback(const struct in6_addr *ip)
+{
+    return IN6_IS_ADDR_LOOPBACK(ip) ||
+           (IN6_IS_ADDR_V4MAPPED(ip) && ip->s6_addr[12] == IN_LOOPBACKNET);
+}
+
+static bool
+is_loopback_v4(const struct in_addr *ip)
+{
+    return ntohl(ip->s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+}
+
+bool
+address_is_loopback(const struct sockaddr_storage *where)
+{
+    return where->ss_family == AF_INET6
+               ? is_loopback(&((const struct sockaddr_in6 *)where)->sin6_addr)
+               : is_loopback_v4(&((const struct sockaddr_in *)where)->sin_addr);
+}
+
+bool
+address_names_loopback(const char *address)
+{
+    struct host_port parts;
+    struct in6_addr ip;
+    struct in_addr ip_v4;
+    return host_port_split(bytes_text(address), &parts) &&
+           (strcasecmp(parts.host, "localhost") == 0 ||
+            (inet_pton(AF_INET, parts.host, &ip_v4) == 1 && is_loopback_v4(&ip_v4)) ||
+            (inet_pton(AF_INET6, parts.host, &ip) == 1 && is_loopback(&ip)));
 }
 
 static socklen_t

@@ -19,6 +19,12 @@ enum { ADDRESS_BACKLOG = 4096 };
  * name. */
 bool address_valid(const char *address, char *why_out);
 
+bool address_is_loopback(const struct sockaddr_storage *where);
+
+/* Reports whether the host is `localhost` or a loopback IP address. Looks up no name, so all hosts
+ * get the same result. */
+bool address_names_loopback(const char *address);
+
 /* Returns a listening socket, or a negative errno. */
 int address_listen(const struct sockaddr_storage *where);
 

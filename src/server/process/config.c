@@ -327,6 +327,19 @@ config_check(const struct config *config, char *why_out)
 }
 
 bool
+config_check_tls_choice(const struct config *config, char *why_out)
+{
+    if (config->node.tls.cert == NULL || config->has_tls_required) {
+        return true;
+    }
+    (void)snprintf(
+        why_out, CONFIG_WHY_MAX,
+        "tls_required is not set, so clients could send tokens in plaintext despite the "
+        "certificate: set it to true, or to false until all clients and members use TLS");
+    return false;
+}
+
+bool
 config_read_files(struct config *config, char *why_out)
 {
     static_assert(SECRET_WHY_MAX <= CONFIG_WHY_MAX, "the reason fits");

@@ -24,6 +24,7 @@ struct config {
     enum log_level log_level;
     const char *secret_file, *old_secret_file; /* NULL if not set. */
     struct secret secret, old_secret;
+    bool has_tls_required;
 };
 
 /* Each `why_out` has CONFIG_WHY_MAX bytes, and receives the reason when a function fails. */
@@ -48,6 +49,10 @@ bool config_read(struct config *config, const char *path, char *why_out);
 
 /* Checks that the settings are complete and fit together. */
 bool config_check(const struct config *config, char *why_out);
+
+/* Checks that a node with a certificate has `tls_required`, with either value. This is not part of
+ * config_check(), because an existing cluster must start without it. */
+bool config_check_tls_choice(const struct config *config, char *why_out);
 
 /* Reads the files with secrets, and checks the certificate and key files. Call this after all flags
  * are applied, because a flag may override a path from the configuration file. */

@@ -145,7 +145,7 @@ static const struct setting settings[] = {
     {"tls_client_ca_file", PATH(node.tls.ca),
      "CA certificates (PEM) that verify client certificates"},
     {"tls_required", VALUE("BOOL", parse_boolean, node.tls_required),
-     "true: reject plaintext connections; default false"},
+     "true: reject plaintext connections; must be set with a certificate"},
     {"log_level", VALUE("LEVEL", parse_log_level, log_level), "debug, info (default), warn, error"},
     {"timeout_grace_ms", NUMBER("N", node.timeout_grace_ms, 0, QO_TIMEOUT_GRACE_MS_MAX),
      "after an outage, pause timeouts for its duration, up to this limit;\n"
@@ -206,6 +206,8 @@ config_set(struct config *config, const char *name, const char *value, char *why
 {
     for (const struct setting *setting = settings; setting < settings + SETTINGS; setting++) {
         if (strcmp(name, setting->name) == 0) {
+            config->has_tls_required |=
+                setting->offset == offsetof(struct config, node.tls_required);
             return setting->parse(setting, value, (char *)config + setting->offset, why_out);
         }
     }

@@ -224,6 +224,7 @@ try_to_listen(uv_timer_t *timer)
     if (failed != 0) {
         qo_fatal(FATAL_NETWORK, "cannot listen on %s: %s", listening->address, uv_strerror(failed));
     }
+    sessions->node->is_on_network = !address_is_loopback(&listening->where);
     listening->done(listening->address);
 }
 

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "access/exposure.h"
 #include "backup/backups.h"
 #include "common/assert.h"
 #include "common/clock.h"
@@ -509,6 +510,9 @@ sample_certificate_expiry(const struct metrics_sources *r)
       sample_clients(r, CLIENT_ANSWER_BYTES))                                                      \
     X("cluster_closed", "gauge", "1 while the cluster is closed after a restore or a recovery.",   \
       sample_integer(r, n->view->closure.term != 0))                                               \
+    X("insecure", "gauge",                                                                         \
+      "1 while this node listens on a network address without access control.",                    \
+      sample_integer(r, exposure_is_open(n)))                                                      \
     X("timeouts_paused", "gauge", "1 while an operator has paused all timeouts.",                  \
       sample_integer(r, n->view->timeouts_paused))                                                 \
     X("disk_free_bytes", "gauge", "Free space on the disk with the data directory.",               \

@@ -1,4 +1,5 @@
 /* Answers ping and cluster.status. Thread: loop; read_store_sizes() on a reader. */
+#include "access/exposure.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/limits.h"
@@ -171,6 +172,7 @@ answer_status(struct node *node, struct read_job *job)
         .change = changes ? buf_bytes(&change) : BYTES_NONE,
         .older_tools = connections_older_tools(node, job->request, &tools),
         .timeouts_paused = node->view->timeouts_paused,
+        .insecure = exposure_is_open(node),
         .closed = node_is_closed(node) ? bytes_text(closure) : BYTES_NONE,
     };
     struct buf *out = request_result_begin(node, job->request);

@@ -188,7 +188,8 @@ class Erasures(Repairing):
         self.create_people("a")
         pki = Pki(self.folder / "pki")
         pki.issue("node", extensions=["subjectAltName=DNS:copy.example.org"])
-        node = self.start_test_node("--tls-cert-file", pki.cert("node"), "--tls-key-file", pki.key("node"))
+        node = self.start_test_node("--tls-cert-file", pki.cert("node"), "--tls-key-file", pki.key("node"),
+                                    "--tls-required", "false")
         self.forget("cleanup", "a")
         tls = {"QUORDER_FROM_CA_FILE": str(pki.cert("node"))}
         self.assertIn("certificate", self.run_repair(*WRONG, *node, "-t", "1s", env=tls, status=3).stderr)

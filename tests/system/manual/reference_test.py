@@ -34,6 +34,8 @@ RARE_KEYS.add("Consumer.lag_incomplete")
 RARE_KEYS.add("Status.timeouts_paused")
 # This key needs a restore: see tests/system/storage/closed_test.py.
 RARE_KEYS.add("Status.closed")
+# This key needs a network address: see tests/system/members/network_access_test.py.
+RARE_KEYS.add("Status.insecure")
 # This key needs an undo: see tests/system/ctl/undo_test.py.
 RARE_KEYS.add("Event.undoes")
 # This error needs a log that is long enough to be truncated.

@@ -96,7 +96,7 @@ class Tls(harness.Test):
         empty.touch(mode=0o600)
         # First, the nodes get certificates and a secret. The old secret is an empty file, so they also
         # accept members that have no secret yet. Then, TLS is required.
-        steps = (("--old-secret-file", str(empty)), ("--tls-required", "true"))
+        steps = (("--old-secret-file", str(empty), "--tls-required", "false"), ("--tls-required", "true"))
         for step in steps:
             for n in cluster.all():
                 cluster.restart(n, *self.settings(n, *step))
@@ -278,7 +278,8 @@ class RelayBetweenMembers(unittest.TestCase):
             node = harness.Process([
                 quorderd, "--data", data, "--listen", f"127.0.0.1:{listen}", "--secret-file",
                 self.directory / "secret", "--tls-cert-file", self.directory / "certs" / "node.pem",
-                "--tls-key-file", self.directory / "certs" / "node.key"], stdout=log, stderr=log)
+                "--tls-key-file", self.directory / "certs" / "node.key", "--tls-required", "false"],
+                stdout=log, stderr=log)
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)
 

@@ -27,8 +27,8 @@ from harness.gate import Gate
 pytestmark = [pytest.mark.namespaces("net"), pytest.mark.needs("prometheus"), pytest.mark.slow]
 
 OLD_CERTIFICATE = harness.BUILD / "tests" / "support" / "old_certificate"
-# These alerts measure the host of the test.
-OF_THE_HOST = "QuorderDiskFills|QuorderDiskSlow.*|QuorderSlow"
+# These alerts measure the host of the test, or report that its cluster has no access control.
+OF_THE_HOST = "QuorderDiskFills|QuorderDiskSlow.*|QuorderSlow|QuorderInsecure"
 GATEWAY_FILES = 192
 
 
@@ -97,7 +97,8 @@ class Alerts(harness.Test):
         harness.ctl("cert", "ca", cls.certs)
         harness.ctl("cert", "make", cls.certs, "node", *(f"{namespaces.NETWORK}.{n}" for n in (1, 2, 3)))
         flags = (*harness.CALM, "--tls-cert-file", cls.certs / "node.pem", "--tls-key-file",
-                 cls.certs / "node.key", "--tls-client-ca-file", cls.certs / "ca.pem")
+                 cls.certs / "node.key", "--tls-client-ca-file", cls.certs / "ca.pem",
+                 "--tls-required", "false")
         cluster = namespaces.NamespaceCluster(name, nodes, flags, environment)
         cluster.base = harness.reserve_ports(16)
         return cluster
@@ -162,6 +163,7 @@ class Alerts(harness.Test):
             self.check_cut_link()
             self.prometheus.expect("QuorderGatewayFull", instance=self.small.monitor)
         self.check_stalled_disks()
+        self.prometheus.expect("QuorderInsecure")
         self.prometheus.expect("QuorderClientRejected")
         self.prometheus.expect("QuorderBackupStalled")
         self.prometheus.expect("QuorderConsumerBlocked", consumer="erp")

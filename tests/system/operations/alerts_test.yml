@@ -636,6 +636,18 @@ tests:
           - {labels: '{job="quorder"}', value: 1}
       - {expr: 'count(ALERTS{alertname="QuorderTimeoutsPaused"})', eval_time: 22m}
 
+  - name: one member serves a network until access control is turned on
+    interval: 1m
+    input_series:
+      - {series: 'quorder_insecure{job="quorder", instance="a"}', values: '1x10 0x3'}
+      - {series: 'quorder_insecure{job="quorder", instance="b"}', values: '0x14'}
+    promql_expr_test:
+      - expr: 'count by (job) (ALERTS{alertname="QuorderInsecure", alertstate="firing"})'
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{job="quorder"}', value: 1}
+      - {expr: 'count(ALERTS{alertname="QuorderInsecure"})', eval_time: 12m}
+
   - name: a cluster is closed for ten minutes, during which a member joins
     interval: 1m
     input_series:

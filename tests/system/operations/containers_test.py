@@ -104,10 +104,23 @@ class EntryPoint(Containers):
         self.start("node", QUORDER_MEMBERS="7=127.0.0.1:7401", QUORDER_SECRET_FILE=secrets[0], **self.BIRTH)
         harness.eventually(lambda: is_ready("127.0.0.1:7401"))
         self.ctl("access", "put", "ann", "--may", "admin", "--secret-file", secrets[0])
-        self.ctl("access", "on", "--secret-file", secrets[0])
         # A missing token must not look like a leader that cannot be found.
         harness.eventually(lambda: self.ctl("feed", "tail", "--no-follow", status=None)
                            .stderr.startswith("quorderctl: unauthorized"))
+
+    def test_a_member_on_a_network_needs_credentials(self):
+        harness.run(["ip", "address", "replace", "192.0.2.1/32", "dev", "lo"], check=True)
+        self.endpoints, secret = ["192.0.2.1:7401"], self.directory / "secret"
+        birth = {"QUORDER_MEMBERS": f"1={self.endpoints[0]}", **self.BIRTH}
+        self.assertEqual(self.start("node", **birth).wait(HANG), 2)
+        self.assertIn("set QUORDER_SECRET_FILE", self.log("node"))
+        secret.write_text("a secret of the members")
+        secret.chmod(0o644)
+        for name, insecure, status in ("node", "", 7), ("insecure", "yes", 0):
+            node = self.start(name, QUORDER_SECRET_FILE=secret, QUORDER_INSECURE=insecure, **birth)
+            harness.eventually(lambda: is_ready(self.endpoints[0]))
+            self.ctl("machine", "list", status=status)
+            self.stop(node)
 
     def test_process_1_ends_on_a_signal(self):
         self.start("dev", "--dev")
@@ -182,6 +195,12 @@ class Compose(Containers):
         (self.directory / "quorderd").unlink()
         self.up()
         harness.eventually(lambda: all(map(is_ready, self.endpoints)))
+
+    def test_the_setup_needs_no_secret_for_host_names(self):
+        for volume in "123":
+            (self.directory / volume).mkdir()
+        setup = self.start("setup", "container-setup", self.directory, **SERVICES["setup"]["environment"])
+        self.assertEqual(setup.wait(HANG), 0, self.log("setup"))
 
     def test_two_lost_volumes_form_no_majority(self):
         self.assertEqual(self.run_setup(), 0)

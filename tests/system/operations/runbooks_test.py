@@ -69,8 +69,12 @@ class Runbooks(Hosts):
         ((_, self.export),) = steps_of((PAGES / "README.md").read_text())
         members = " ".join(f"--member {n}={NETWORK}.{n}:7401" for n in (1, 2, 3))
         for n in 1, 2, 3:
-            self.run_on(n, f"quorderd init --data /var/lib/quorder/node --id {n} "
+            self.run_on(n, f"quorderd init --config /etc/quorder/quorderd.yaml --id {n} "
                            f"--cluster orders-eu {members}; systemctl enable --now quorderd")
+        token = self.directory / "operator.token"
+        self.run_on(1, f"{self.export}umask 077; quorderctl --secret-file /etc/quorder/secret "
+                       f"--timeout {harness.HANG:.0f}s access put ann --may read,write,amend,operate,impersonate >{token}")
+        self.export = f"{self.export.rstrip()} QUORDER_TOKEN_FILE={token}\n"
         harness.eventually(self.is_healthy, what="a healthy cluster")
 
     def create_host(self, n):
@@ -297,7 +301,8 @@ class Runbooks(Hosts):
         (_, look), _, (_, recover) = steps_of((PAGES / "no-majority.md").read_text())
         for commands in look, recover, *steps_after_recovery()[1:]:
             self.run_on(4, commands.replace("10.0.0.1", "10.0.0.4"))
-        self.assertIn("healthy", self.run_on(4, "quorderctl -e 10.0.0.4:7401 cluster status --check"))
+        status = self.run_on(4, f"{self.export}quorderctl -e 10.0.0.4:7401 cluster status --check")
+        self.assertIn("healthy", status)
 
     def test_forget_a_person(self):
         machine = self.directory / "order.yaml"

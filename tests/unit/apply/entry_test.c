@@ -211,6 +211,7 @@ random_command(uint64_t *prng, struct arena *arena)
     case COMMAND_LEVEL:
         command.level = (uint8_t)(1 + seed_below(prng, UINT8_MAX));
         command.ends_epoch = (uint32_t)seed_below(prng, 3);
+        command.secures = seed_below(prng, 2) == 0;
         break;
     case COMMAND_TIMER:
         command.timer_id = random_text(prng, arena, 1, QO_ID_MAX);
@@ -337,7 +338,8 @@ same_command(const struct command *a, const struct command *b)
                 a->expect_capacity == b->expect_capacity && same_text(a->source, b->source) &&
                 a->member_change == b->member_change && a->member == b->member &&
                 same_text(a->address, b->address) && same_text(a->consumer, b->consumer) &&
-                a->level == b->level && a->ends_epoch == b->ends_epoch && a->resumes == b->resumes;
+                a->level == b->level && a->ends_epoch == b->ends_epoch &&
+                a->secures == b->secures && a->resumes == b->resumes;
     for (uint32_t i = 0; same && i < a->operations_count; i++) {
         same = same_operation(&a->operations[i], &b->operations[i]);
     }

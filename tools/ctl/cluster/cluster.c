@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "calls.h"
+#include "cli/consent.h"
 #include "cli/failures.h"
 #include "cli/output.h"
 #include "cluster/health.h"
@@ -10,6 +11,7 @@
 #include "cluster/older_tools.h"
 #include "cluster/view.h"
 #include "commands.h"
+#include "common/arena.h"
 #include "common/clock.h"
 #include "common/clock_guard.h"
 #include "common/level.h"
@@ -350,14 +352,63 @@ prefer_refusal(struct ctl *ctl, struct qo_result *result)
     return result;
 }
 
+/* Reports whether the upgrade would raise the level of a cluster that is open to a network. */
+static bool
+raises_open_cluster(json_t *answers)
+{
+    size_t index = 0;
+    json_t *answer = NULL;
+    bool is_open = false, is_raised = false;
+    json_array_foreach(answers, index, answer)
+    {
+        is_open |= json_is_true(json_object_get(answer, "insecure"));
+        is_raised |= json_integer_at(answer, "level") >= LEVEL_NEWEST;
+    }
+    return is_open && !is_raised;
+}
+
+/* Returns EXIT_OK if the upgrade needs no consent, or has it. */
+static int
+check_upgrade_consent(struct ctl *ctl)
+{
+    uint32_t accepted = 0;
+    if (!consent_read(ctl, 1U << HAZARD_OPEN, &accepted)) {
+        return EXIT_USAGE;
+    }
+    struct qo_request request = {.method = QO_METHOD_STATUS};
+    struct qo_result *result = ctl_call(ctl, &request);
+    int status = ctl_check_result(ctl, result);
+    if (status == EXIT_OK) {
+        struct arena arena = {0};
+        struct hazards hazards = {.arena = &arena};
+        json_t *first = json_of_result(result), *answers = view_ask_all(ctl, first);
+        if (raises_open_cluster(answers)) {
+            hazards_add(
+                &hazards, HAZARD_OPEN,
+                "access control is off, so anyone who can reach a node over the network can "
+                "read, change and erase all orders: see docs/operate/security.md");
+        }
+        status = consent_check(&hazards, accepted);
+        json_decref(answers);
+        json_decref(first);
+        arena_free(&arena);
+    }
+    qo_result_free(result);
+    return status;
+}
+
 int
 run_cluster_upgrade(struct ctl *ctl)
 {
+    int status = check_upgrade_consent(ctl);
+    if (status != EXIT_OK) {
+        return status;
+    }
     struct qo_result *result = request_upgrade(ctl, NULL);
     if (!has_upgraded(result) && ctl->node == NULL) {
         result = prefer_refusal(ctl, result);
     }
-    int status = ctl_check_result(ctl, result);
+    status = ctl_check_result(ctl, result);
     if (status == EXIT_OK) {
         print_level(ctl, result);
         older_tools_check(ctl);

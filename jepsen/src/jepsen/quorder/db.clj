@@ -167,7 +167,8 @@
       (doseq [name (preloaded faults)]
         (c/upload (str libraries "/" name ".so") (library node name)))
       (write-clock! node 0)
-      (c/exec (binary node) :init (first-member nodes node))
+      ; The clients have no tokens. The earlier release does not know --insecure, and does not need it.
+      (apply c/exec (binary node) :init (first-member nodes node) (when-not (:update faults) [:--insecure]))
       (when (:disk-full faults)
         (move-to-small-disk! node)))
     (db/start! this nil node))

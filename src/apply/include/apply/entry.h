@@ -247,6 +247,7 @@ struct command {
      * explains epochs). If `ends_epoch` is 0, the epoch does not change. */
     uint8_t level;
     uint32_t ends_epoch; /* EPOCH_ANY always begins a new epoch. */
+    bool secures;        /* LEVEL_14: if the epoch begins, access control is turned on. */
     bool resumes; /* COMMAND_PAUSE: ends the pause of all timeouts, instead of beginning it. */
     /* COMMAND_MEMBER */
     uint8_t member_change; /* enum member_change */

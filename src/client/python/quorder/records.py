@@ -206,7 +206,9 @@ class Status(Record):
     older_tools: list[dict[str, Any]] | None
     timeouts_paused: bool | None  # True while all timeouts are paused; otherwise missing.
     closed: str | None  # While the cluster is closed after a restore or a recovery: the id of the closure.
-    may_lack = frozenset({"change", "older_tools", "timeouts_paused", "closed"})
+    # True while this node listens on a network address without access control; otherwise missing.
+    insecure: bool | None
+    may_lack = frozenset({"change", "older_tools", "timeouts_paused", "closed", "insecure"})
 
 
 class Consumer(Record):

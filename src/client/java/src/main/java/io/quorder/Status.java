@@ -107,6 +107,14 @@ public record Status(
   }
 
   /**
+   * True while this node listens on a network address without access control; otherwise missing.
+   */
+  public boolean insecure() {
+    Fields from = new Fields(fields);
+    return from.bool("insecure");
+  }
+
+  /**
    * A hash of the results of the log.
    *
    * @param index The last log entry that the node has executed.

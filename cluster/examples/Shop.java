@@ -160,8 +160,16 @@ public final class Shop {
     Map<String, Object> values = Map.of("refund_id", refund.id(), "refund_cents", refund.cents());
     try {
       WriteOptions once = new WriteOptions().requestId(refund.id());
-      if (quorder.send(refund.paymentId(), "record_refund", values, once).replayed()
-          && !isRecorded(refund)) {
+      try {
+        if (!quorder.send(refund.paymentId(), "record_refund", values, once).replayed()) {
+          return;
+        }
+      } catch (RequestIdReusedException e) {
+        if (!"undone".equals(e.reason())) {
+          throw e;
+        }
+      }
+      if (!isRecorded(refund)) {
         quorder.send(refund.paymentId(), "record_refund", values); // The first record was undone.
       }
     } catch (RefusedException e) {

@@ -54,8 +54,12 @@ async function receivePayment({ payment_id, order_id = null, cents, currency }) 
 async function receiveRefund({ payment_id, refund_id, cents }) {
   const values = { refund_id, refund_cents: cents };
   try {
-    const { replayed } = await q.send(payment_id, 'record_refund', values, { requestId: refund_id });
-    if (replayed && !(await q.get(payment_id)).attributes.refund_ids?.includes(refund_id)) {
+    try {
+      if (!(await q.send(payment_id, 'record_refund', values, { requestId: refund_id })).replayed) return;
+    } catch (error) {
+      if (!(error instanceof RequestIdReused && error.reason === 'undone')) throw error;
+    }
+    if (!(await q.get(payment_id)).attributes.refund_ids?.includes(refund_id)) {
       await q.send(payment_id, 'record_refund', values); // The first record was undone.
     }
   } catch (error) {

@@ -60,8 +60,13 @@ def receive_refund(body):
     payment_id, refund_id = body["payment_id"], body["refund_id"]
     values = {"refund_id": refund_id, "refund_cents": body["cents"]}
     try:
-        if (q.send(payment_id, "record_refund", values, request_id=refund_id).replayed
-                and refund_id not in q.get(payment_id).attributes.get("refund_ids", [])):
+        try:
+            if not q.send(payment_id, "record_refund", values, request_id=refund_id).replayed:
+                return {}
+        except RequestIdReused as error:
+            if error.details.get("reason") != "undone":
+                raise
+        if refund_id not in q.get(payment_id).attributes.get("refund_ids", []):
             q.send(payment_id, "record_refund", values)  # The first record was undone.
     except Refused as error:
         receive_reversal(dict(body, event_id=refund_id, currency="unknown",

@@ -8,7 +8,7 @@ qo_module(apply
         orders/change.c orders/decide.c orders/effects.c orders/events.c orders/group.c orders/indexes.c
         orders/order.c orders/refusals.c orders/step.c orders/take.c orders/timeouts.c orders/timer.c
         orders/refused_ids.c orders/take_items.c orders/uniques.c
-        request_ids/pages.c request_ids/request_content.c request_ids/request_ids.c
+        request_ids/pages.c request_ids/request_content.c request_ids/request_ids.c request_ids/undone.c
         resources/claims.c resources/movements.c resources/resource.c
         retention/forget.c retention/forget_due.c retention/keep.c retention/personal.c
         versions/amend.c versions/definition.c versions/hazards.c versions/migration.c versions/schedule.c

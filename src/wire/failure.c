@@ -32,7 +32,7 @@ static const struct field invalid_transition[] = {
     FIELD_OR_NONE(wire_failure, "when", FIELD_TEXT, when)};
 static const struct field invalid_attribute[] = {TEXT(attribute), TEXT(why)};
 static const struct field not_unique[] = {TEXT(attribute), TEXT(held_by)};
-static const struct field request_id_reused[] = {NATURAL(seq)};
+static const struct field request_id_reused[] = {NATURAL(seq), REASON};
 static const struct field resource_taken[] = {TEXT(resource), TEXT(held_by)};
 static const struct field insufficient[] = {TEXT(resource),
                                             F("available", FIELD_INTEGER, available)};
@@ -223,6 +223,12 @@ reused_sentence(const struct wire_failure *f, char *out, size_t size)
     char time[32];
     time_t seconds = (time_t)(f->at / 1000000);
     struct tm utc;
+    if (f->reason.data != NULL) {
+        return snprintf(out, size,
+                        "This request was executed at seq %llu, and then undone. To execute it "
+                        "again, use a new request id.",
+                        (unsigned long long)f->seq);
+    }
     if (f->event.data == NULL) {
         return snprintf(out, size, "The request id was used for another request, at seq %llu.",
                         (unsigned long long)f->seq);

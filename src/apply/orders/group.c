@@ -12,9 +12,9 @@
 #include "cost.h"
 #include "light.h"
 
-/* Whether the request id of a group is new, repeats the same command, or belongs to another
- * command. */
-enum verdict { VERDICT_NEW, VERDICT_REPEAT, VERDICT_REUSED };
+/* Whether the request id of a group is new, repeats the same command, repeats one that was undone,
+ * or belongs to another command. */
+enum verdict { VERDICT_NEW, VERDICT_REPEAT, VERDICT_UNDONE, VERDICT_REUSED };
 
 struct group {
     const struct command *command;
@@ -93,9 +93,9 @@ drop_searched_order(struct apply *apply, const struct group *group, uint32_t ind
 }
 
 /* Looks up the request id in the histories of all orders of the group. The group is a repeat if one
- * earlier command with the same content has used the id for all these orders. For VERDICT_REUSED,
- * `seq_out` receives the seq of an event that has the request id. `index_out` receives the index of
- * the first operation whose order has no such event, or 0 if every order has one. */
+ * earlier command with the same content has used the id for all these orders. `seq_out` receives
+ * the seq of an event that has the request id. For VERDICT_REUSED, `index_out` receives the index
+ * of the first operation whose order has no such event, or 0 if every order has one. */
 static enum verdict
 group_find_request_id(struct apply *apply, struct group *group, uint32_t *index_out,
                       uint64_t *seq_out)
@@ -103,7 +103,8 @@ group_find_request_id(struct apply *apply, struct group *group, uint32_t *index_
     const struct command *command = group->command;
     uint32_t count = command->operations_count, missing = count;
     struct request_use found = {0};
-    bool same = true;
+    const uint64_t cost_before = apply->cost.spent;
+    bool same = true, is_undone = false;
     for (uint32_t i = 0; i < count; i++) {
         const struct operation *operation = &command->operations[i];
         const struct prepared_operation *prepared = &group->prepared[i];
@@ -120,10 +121,11 @@ group_find_request_id(struct apply *apply, struct group *group, uint32_t *index_
                                         command->request_id, group->fingerprint, &hit,
                                         &group->collisions[i])) {
             missing = missing == count ? i : missing;
-        } else if (found.seq == 0) {
-            found = hit;
         } else {
+            found = found.seq == 0 ? hit : found;
             same = same && hit.first == found.first;
+            is_undone = is_undone || request_is_undone(apply, operation->id, prepared->shard,
+                                                       &apply->record, &hit, cost_before);
         }
         if (count > 1 || found.seq != 0) { /* Otherwise group_decide() uses the record. */
             drop_searched_order(apply, group, i, loaded_before);
@@ -132,26 +134,28 @@ group_find_request_id(struct apply *apply, struct group *group, uint32_t *index_
     if (found.seq == 0) {
         return VERDICT_NEW;
     }
+    *seq_out = found.seq;
     if (missing == count && same && found.operations == count &&
         request_content_equal(apply, command, &found) &&
         group_receipts(apply, group, found.first)) {
-        return VERDICT_REPEAT;
+        return is_undone ? VERDICT_UNDONE : VERDICT_REPEAT;
     }
     *index_out = missing == count ? 0 : missing;
-    *seq_out = found.seq;
     return VERDICT_REUSED;
 }
 
-/* Fills the error for a request id that belongs to another command. The receipt describes the event
- * that has the id. */
+/* Fills the error for a request id that belongs to another command, or to an undone one. The
+ * receipt describes the event that has the id. */
 static void
-refuse_reused_request_id(struct apply *apply, uint64_t seq, struct outcome *outcome)
+refuse_reused_request_id(struct apply *apply, enum verdict verdict, uint64_t seq,
+                         struct outcome *outcome)
 {
     struct event_record event;
     event_read(apply, seq, &event);
     receipt_of_event(apply, &event, outcome);
     outcome->error = QO_REQUEST_ID_REUSED;
     outcome->seq = seq;
+    outcome->what = verdict == VERDICT_UNDONE ? "undone" : NULL;
 }
 
 static void
@@ -331,8 +335,8 @@ group_run(struct apply *apply, uint32_t number, const struct prepared_command *p
         /* A repeat comes first, because its own event may have given the order to another owner. */
         group.outcomes[0] = (struct outcome){.error = QO_NOT_FOUND, .what = "order"};
         group_refused(apply, &group, 0, result);
-    } else if (verdict == VERDICT_REUSED) {
-        refuse_reused_request_id(apply, seq, &group.outcomes[index]);
+    } else if (verdict != VERDICT_NEW) {
+        refuse_reused_request_id(apply, verdict, seq, &group.outcomes[index]);
         group_refused(apply, &group, index, result);
     } else {
         group_decide_all(apply, &group, result);

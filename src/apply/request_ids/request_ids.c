@@ -243,6 +243,9 @@ request_id_find(struct apply *apply, struct bytes id, uint32_t shard,
         if (bytes_equal(event.request_id, request_id)) {
             QO_ASSERT(event.operation < event.operations && event.seq > event.operation);
             *hit_out = (struct request_use){.seq = event.seq,
+                                            .version = event.version,
+                                            .undoes = event.undoes,
+                                            .epoch = event.epoch,
                                             .first = event.seq - event.operation,
                                             .operations = event.operations,
                                             .content = event.content};

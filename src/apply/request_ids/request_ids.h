@@ -16,6 +16,9 @@ uint32_t request_fingerprint(struct bytes request_id);
 /* The earlier use of a request id. */
 struct request_use {
     uint64_t seq;        /* The order's first event with this request id. */
+    uint64_t version;    /* That event's version. */
+    uint64_t undoes;     /* That event's `undoes`. */
+    uint32_t epoch;      /* That event's epoch. */
     uint64_t first;      /* The seq of the first event of the command that used the id. */
     uint16_t operations; /* The number of operations of that command. */
     struct content_digest content;
@@ -51,5 +54,13 @@ struct content_digest request_event_content(struct apply *apply, const struct co
 /* Reports whether the command has the same content as the one that used its request id before. */
 bool request_content_equal(struct apply *apply, const struct command *command,
                            const struct request_use *use);
+
+/* -- undone.c ------------------------------------------------------------------------------ */
+
+/* Reports whether the command's events of this order were undone. `cost_before` is the cost at the
+ * start of the group, which limits the events that all its calls read. */
+bool request_is_undone(struct apply *apply, struct bytes id, uint32_t shard,
+                       const struct order_record *record, const struct request_use *use,
+                       uint64_t cost_before);
 
 #endif

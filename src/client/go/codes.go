@@ -26,8 +26,7 @@ const (
 	ErrInvalidAttribute Code = "invalid_attribute"
 	// Another live order has the same value of a unique attribute.
 	ErrNotUnique Code = "not_unique"
-	// The request id was already used for a different request. The message names that request's event
-	// and time.
+	// The request id was already used for a different request, or for one that was undone.
 	ErrRequestIDReused Code = "request_id_reused"
 	// Other orders use the whole capacity of the resource.
 	ErrResourceTaken Code = "resource_taken"

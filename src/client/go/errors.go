@@ -59,6 +59,7 @@ type Error struct {
 	What      string   `msgpack:"what"`      // not_found: "order", "machine" and so on.
 	Field     string   `msgpack:"field"`     // bad_request: the invalid parameter.
 	Needs     string   `msgpack:"needs"`     // forbidden: the missing right.
+	Reason    string   `msgpack:"reason"`    // request_id_reused: "undone" if this request was undone.
 	Order     string   `msgpack:"order"`     // The other order, if it has refused an effect of the call.
 	Index     int      `msgpack:"index"`     // The refused operation of an atomic batch, else -1.
 

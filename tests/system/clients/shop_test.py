@@ -147,8 +147,10 @@ class Shop:
             self.pay("o-later", "p-late")
             self.assertEqual(client.call("order.get", id="p-late")["state"], "DEAD")
             self.report("/refunds", payment_id="p-late", refund_id="r-2", cents=500)
-            client.call("order.amend", id="p-late", attributes={"refund_ids": None, "refunded_cents": None},
-                        reason="as an undo would")
+            recorded = client.call("order.history", id="p-late")["events"][-1]
+            client.call("order.batch", atomic=True, operations=[
+                {"op": "amend", "id": "p-late", "attributes": {"refund_ids": None, "refunded_cents": None},
+                 "undoes": recorded["seq"], "reason": "a mistake"}])
             self.report("/refunds", payment_id="p-late", refund_id="r-2", cents=500)
             late = client.call("order.get", id="p-late")
             self.assertEqual(late["attributes"]["refunded_cents"], 500)

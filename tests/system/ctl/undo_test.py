@@ -87,6 +87,31 @@ class Undoing(unittest.TestCase):
 
 
 class Rules(Undoing):
+    def test_the_retry_of_an_undone_request_is_refused(self):
+        """The long history puts the undo of the first addition far behind it."""
+        self.call("order.create", id="a", machine="tab")
+        additions = [transition("a", "add", request_id=f"add-{n}") for n in range(50)]
+        self.send(*additions)
+        self.assertEqual(self.undo("--event=add"), (50, {}))
+        results = self.call("order.batch", atomic=False, operations=additions)["results"]
+        errors = [one["error"] for one in results]
+        self.assertEqual({(error[0], error[2]["reason"]) for error in errors}, {(206, "undone")})
+        done = self.node.ctl("order", "transition", "a", "add", "--request-id=add-0", status=4)
+        self.assertIn("and then undone", done.stderr)
+        done = self.node.ctl("order", "batch", "-", input=json.dumps(additions[0]), status=None)
+        self.assertEqual((done.returncode > 0, "undone" in done.output), (True, True))
+        self.assertEqual(self.call("order.refusals", id="a")["refusals"][0]["details"]["reason"], "undone")
+        self.assertEqual(self.undo("--event=add"), (0, {}))
+        self.assertEqual(self.call("order.get", id="a")["version"], 101)
+
+    def test_an_undone_import_is_not_counted_as_existing(self):
+        row = json.dumps({"id": "a", "machine": "tab", "state": "OPEN"})
+        self.node.ctl("order", "import", "-", input=row)
+        self.assertEqual(self.undo("--id=a", "--end=tab=CLOSED"), (1, {}))
+        for words in ["--dry-run"], []:
+            done = self.node.ctl("order", "import", "-", *words, input=row, status=1)
+            self.assertIn("already exists with another", done.output)
+
     def test_wrong_cancellations(self):
         for order in "refunded", "erased", "a", "b", "late":
             self.send(*purchase(order, "cancel"))

@@ -163,6 +163,7 @@ class Reports(shop.Shop):
         self.deliver_refund(refund)
         recorded = self.q.get(payment.id)
         self.assertEqual((recorded.state, self.q.get(payment.sale).state), ("REFUNDED_DEAD", "SUSPENDED"))
+        self.assertEqual(recorded.attributes["refund_ids"], [refund[1]])
         self.deliver_refund(refund)
         self.assertEqual(self.q.get(payment.id).version, recorded.version)
 

@@ -96,6 +96,19 @@ class Common:
         self.assertEqual([(one.body, one.headers["quorder-code"]) for one in refused],
                          [(body, "request_id_reused") for body in others])
 
+    def test_in_refuses_the_repeat_of_an_undone_message(self):
+        self.create_both("undone")
+        body = line("undone-1", "send", request_id="s")
+        self.send("undone", line("undone-1"), body)
+        self.into("undone")
+        self.wait_for_order("undone-1", 2)
+        self.ctl("order", "undo", "--since=1h ago", "--id=undone-1", "--event=send", "--reason=mistake")
+        self.send("undone", body)
+        (refused,) = self.wait_for_refusals("undone", 1)
+        self.assertEqual((refused.body, refused.headers["quorder-code"]), (body, "request_id_reused"))
+        self.assertIn("undone", refused.headers["quorder-error"])
+        self.assertEqual(self.wait_for_order("undone-1")["state"], "OPEN")
+
     def test_in_applies_or_refuses(self):
         good = [line("i-1", attributes={"due": "2030-01-01T00:00:00Z"}) + b"\r\n",
                 line("i-1", "edit", request_id="own", attributes={"due": "2030-01-02"}),

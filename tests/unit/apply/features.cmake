@@ -26,6 +26,7 @@ set(guards
     "apply/old_versions ACCEPT_RULES ANY_FIRST_VERSION KEPT_VALUES RETENTION SAFE_LIST TRANSLATED_EVENTS"
     "apply/request_content REPEATS_BY_OTHERS"
     "apply/resources CHECKED_KINDS DEFAULT_CAPACITY FULL_CHOICES OWN_CAPACITY"
+    "apply/undone UNDONE_REQUESTS"
     "apply/wrong_leader CHECKED_LEADER"
     "consumers/letters KEPT_DEAD_LETTERS"
     "consumers/removal MOVING_START"

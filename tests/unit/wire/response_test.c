@@ -247,7 +247,7 @@ static const struct {
     {QO_VERSION_CONFLICT, "'version': 1, 'state': 'S'"},
     {QO_INVALID_ATTRIBUTE, "'attribute': 'A', 'why': 'Y'"},
     {QO_NOT_UNIQUE, "'attribute': 'A', 'held_by': 'H'"},
-    {QO_REQUEST_ID_REUSED, "'seq': 2"},
+    {QO_REQUEST_ID_REUSED, "'seq': 2, 'reason': 'Z'"},
     {QO_RESOURCE_TAKEN, "'resource': 'O', 'held_by': 'H'"},
     {QO_INSUFFICIENT, "'resource': 'O', 'available': -3"},
     {QO_INVALID_MACHINE, "'line': 4, 'column': 5, 'why': 'Y', 'reason': 'Z'"},

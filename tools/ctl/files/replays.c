@@ -18,6 +18,8 @@
 #include "files/lookups.h"
 #include "tools/json.h"
 
+enum { EVENTS_MAX = 8 }; /* Of each order. The undo of an import is usually among them. */
+
 /* Returns the integer of a key, or `absent` if the map does not have the key. */
 static int64_t
 integer_or(json_t *map, const char *key, int64_t absent)
@@ -47,6 +49,18 @@ has_same_creation(const struct replay *replay, json_t *event)
     return has_text(event, "request_id", replay->request_id) &&
            has_text(event, "event", is_placed ? "@import" : "create") &&
            integer_or(event, "machine_version", 0) == integer_or(creation, "machine_version", 0);
+}
+
+static bool
+is_undone(json_t *events)
+{
+    int64_t first_seq = integer_or(json_array_get(events, 0), "seq", 0);
+    for (size_t i = 1; i < json_array_size(events); i++) {
+        if (integer_or(json_array_get(events, i), "undoes", 0) == first_seq) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* `order` is the order as of `at_us`, the time of its import. */
@@ -103,11 +117,12 @@ replays_find(struct ctl *ctl, struct replay *replays, uint32_t count)
     json_t *requests = json_array(), *histories = json_array();
     for (uint32_t i = 0; i < count; i++) {
         json_t *id = json_object_get(json_array_get(replays[i].write, 0), "id");
-        json_add(requests, json_pack("{s:O,s:i}", "id", id, "limit", 1));
+        json_add(requests, json_pack("{s:O,s:i}", "id", id, "limit", EVENTS_MAX));
     }
     int status = read_all(ctl, "order.history", requests, keys, histories);
     for (uint32_t i = 0; i < count; i++) {
-        replays[i].is_repeat = has_same_creation(&replays[i], first_event(histories, i));
+        replays[i].is_repeat = has_same_creation(&replays[i], first_event(histories, i)) &&
+                               !is_undone(json_object_get(json_array_get(histories, i), "events"));
         replays[i].at_us = integer_or(first_event(histories, i), "at", 0);
     }
     status = status == EXIT_OK ? compare_times(ctl, replays, count, histories) : status;

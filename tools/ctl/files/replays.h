@@ -18,7 +18,7 @@
 struct replay {
     json_t *write; /* Borrowed. The operations that would import the order (forecast.h). */
     char request_id[QO_REQUEST_ID_MAX + 1];
-    bool is_repeat; /* Output: an earlier import has sent the same request. */
+    bool is_repeat; /* Output: an earlier import has sent the same request, which was not undone. */
     int64_t at_us;  /* With `is_repeat`: the time of the earlier import. */
 };
 

@@ -25,9 +25,7 @@ static const struct table_column columns[] = {
     {"TO", "to", TABLE_PLAIN},
 };
 
-static const struct qo_failure undone = {
-    .code = QO_CODE_REQUEST_ID_REUSED,
-    .message = "The event was undone; to resend it, use a new list and a new --request-id."};
+static const struct qo_failure undone = {.code = QO_CODE_REQUEST_ID_REUSED, .reason = "undone"};
 
 struct transitions {
     struct ctl *ctl;
@@ -64,7 +62,9 @@ skip_order(struct transitions *all, const struct selected_order *order,
     const char *message = failure->message;
     if (failure->code == QO_CODE_VERSION_CONFLICT) {
         message = "The order has changed since it was listed.";
-    } else if (failure->code == QO_CODE_REQUEST_ID_REUSED && failure != &undone) {
+    } else if (failure->code == QO_CODE_REQUEST_ID_REUSED && failure->reason != NULL) {
+        message = "The event was undone; to resend it, use a new list and a new --request-id.";
+    } else if (failure->code == QO_CODE_REQUEST_ID_REUSED) {
         message = "An earlier event has this --request-id; to send another one, use a new id.";
     }
     json_t *row =
@@ -109,8 +109,8 @@ count_receipt(struct transitions *all, const struct qo_result *result)
 }
 
 /* Looks for the request id in the order's newest events, because a node ignores it in a dry run,
- * and replays a receipt even after an undo. Returns true if it has found the id, and has counted
- * the order. */
+ * and replays an undone receipt below FEATURE_UNDONE_REQUESTS. Returns true if it has found the id,
+ * and has counted the order. */
 static bool
 count_repeat(struct transitions *all, const struct selected_order *order)
 {

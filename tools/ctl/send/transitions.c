@@ -262,7 +262,7 @@ read_item(const struct versions *versions, struct transition *one, const struct 
         one->names = NULL;
     } else if (item->outcome != QO_OUTCOME_REFUSED) {
         return false;
-    } else if (item->failure->code != QO_CODE_REQUEST_ID_REUSED) {
+    } else if (item->failure->code != QO_CODE_REQUEST_ID_REUSED || item->failure->reason != NULL) {
         refused_set_reason(&one->record, item->failure->message);
         one->names = NULL;
     } else {

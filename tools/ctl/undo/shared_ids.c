@@ -68,10 +68,8 @@ shared_ids_warn(const json_t *list)
         fprintf(stderr, "-o json lists all %zu shared ids.\n", count);
     }
     if (count > 0) {
-        fprintf(
-            stderr,
-            "A restored order ignores or refuses a new call with its old request id, even if the "
-            "receipt shows success. Make the client send a new id for each action.\n");
+        fprintf(stderr, "A restored order does not execute a new call with its old request id. "
+                        "Make the client send a new id for each action.\n");
     }
 }
 

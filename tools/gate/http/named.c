@@ -42,7 +42,7 @@ choose_next_version(struct exchange *exchange, const struct qo_failure *failure)
                    ? failure->version
                    : 0;
     }
-    return failure->code == QO_CODE_REQUEST_ID_REUSED ? next : 0;
+    return failure->code == QO_CODE_REQUEST_ID_REUSED && failure->reason == NULL ? next : 0;
 }
 
 static enum MHD_Result

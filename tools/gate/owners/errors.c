@@ -20,7 +20,8 @@ static const struct {
     {"invalid_transition", "The order does not accept this event now."},
     {"invalid_attribute", "An attribute is missing, invalid, or not accepted by this event."},
     {"version_conflict", "The order does not have the expected state or version."},
-    {"request_id_reused", "This Idempotency-Key was used for another request."},
+    {"request_id_reused",
+     "This Idempotency-Key was used for another request, or for an undone one."},
     {"already_exists", "The event would create an order that exists already."},
     {"not_unique", "A value is already in use."},
     {"resource_taken", "A resource is not available."},
@@ -82,6 +83,9 @@ limit_error(const struct exchange *exchange, unsigned status, const json_t *full
     const char *attribute = text_at(full, "attribute");
     json_t *error = problem_make(status, code, find_sentence(exchange, status, code));
     json_set(error, "applied", json_incref(json_object_get(full, "applied")));
+    if (strcmp(code, "request_id_reused") == 0 && json_object_get(full, "reason") != NULL) {
+        json_set(error, "reason", json_incref(json_object_get(full, "reason")));
+    }
     /* With `order`, the attribute belongs to another order, which has refused an effect. */
     if (json_object_get(json_object_get(exchange->given, "attributes"), attribute) != NULL &&
         json_object_get(full, "order") == NULL) {

@@ -98,7 +98,8 @@ struct outcome {
      * command has erased a value are marked as found. `state` is the order's state. */
     const struct personal *personal;
     /* For not_found, the kind of the missing object, such as `order`. For forbidden, the kind of
-     * permission that the client is missing, such as `role` (the error's field `needs`). */
+     * permission that the client is missing, such as `role` (the error's field `needs`). For
+     * request_id_reused, the error's `reason`, or NULL. */
     const char *what;
     const struct bytes *roles; /* forbidden, if `what` is `role`: the client needs one of these */
     uint32_t roles_count;

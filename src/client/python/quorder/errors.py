@@ -158,11 +158,11 @@ class NotUnique(Refused):
 
 
 class RequestIdReused(Refused):
-    """The request id was already used for a different request. The message names that request's event and
-    time."""
+    """The request id was already used for a different request, or for one that was undone."""
 
     number, code = 206, "request_id_reused"
     seq: int  # The number of the event of that request.
+    # details.get("reason"): "undone" if this is a retry of an undone request.
 
 
 class ResourceTaken(Refused):

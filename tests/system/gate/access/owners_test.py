@@ -122,6 +122,15 @@ class Owners(market.MarketTest):
                              [(version, replayed) for version in (2, 3, 4)])
         self.assertEqual(self.send("7 driver", "k-1", "deliver", Idempotency_Key="k").status, 404)
 
+    def test_the_retry_of_an_undone_request_has_a_reason(self):
+        self.market.create("u-1", customer="7")
+        self.send("7", "u-1", "change", Idempotency_Key="k")
+        seq = self.market.call("order.history", id="u-1")["events"][-1]["seq"]
+        self.market.call("order.batch", atomic=True,
+                         operations=[{"op": "amend", "id": "u-1", "undoes": seq, "reason": "a mistake"}])
+        error = self.send("7", "u-1", "change", Idempotency_Key="k").json
+        self.assertEqual((error["code"], error["reason"]), ("request_id_reused", "undone"))
+
     def test_the_latest_version_applies(self):
         self.put_version("old", 1, (OWNERS, ""), ("indexed: true, personal", "indexed: loose, personal"),
                          ("[tip], roles: [customer]", f"[{MARKER}_bill], roles: [customer]"))

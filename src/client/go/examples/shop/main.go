@@ -147,7 +147,9 @@ func (s shop) receiveRefund(ctx context.Context, r report) error {
 func (s shop) recordRefund(ctx context.Context, r report) error {
 	values := quorder.Attributes{"refund_id": r.RefundID, "refund_cents": r.Cents}
 	receipt, err := s.q.Send(ctx, r.PaymentID, "record_refund", values, quorder.WithRequestID(r.RefundID))
-	if err != nil || !receipt.Replayed {
+	refusal, _ := errors.AsType[*quorder.Error](err)
+	isUndone := refusal != nil && refusal.Reason == "undone"
+	if !isUndone && (err != nil || !receipt.Replayed) {
 		return err
 	}
 	payment, err := s.q.Get(ctx, r.PaymentID)

@@ -2,10 +2,7 @@
 
 package io.quorder;
 
-/**
- * The request id was already used for a different request. The message names that request's event
- * and time.
- */
+/** The request id was already used for a different request, or for one that was undone. */
 public final class RequestIdReusedException extends RefusedException {
   private static final long serialVersionUID = 1L;
 
@@ -16,5 +13,10 @@ public final class RequestIdReusedException extends RefusedException {
   /** The number of the event of that request. */
   public long seq() {
     return fields().integer("seq");
+  }
+
+  /** "undone" if this is a retry of an undone request. If it is missing: null. */
+  public String reason() {
+    return fields().string("reason");
   }
 }

@@ -71,12 +71,6 @@ endpoints_add(struct endpoints *endpoints, struct bytes endpoint)
 static const char separators[] = ", \t\r\n";
 
 static bool
-is_empty_list(const char *text)
-{
-    return text == NULL || text[strspn(text, separators)] == '\0';
-}
-
-static bool
 parse_list(const char *from, const char *text, struct endpoints *endpoints_out)
 {
     *endpoints_out = (struct endpoints){.count = 0};
@@ -96,34 +90,25 @@ parse_list(const char *from, const char *text, struct endpoints *endpoints_out)
         endpoints_add(endpoints_out, item);
         at += item.size;
     }
-    return true;
+    if (endpoints_out->count == 0) { /* The default may be another cluster. */
+        fprintf(stderr, "%s is empty; give it the HOST:PORT of a node.\n", from);
+    }
+    return endpoints_out->count > 0;
 }
 
 bool
 endpoints_parse(const char *text, struct endpoints *endpoints_out)
 {
-    endpoints_out->is_option_empty = is_empty_list(text);
-    return endpoints_out->is_option_empty || parse_list("--endpoints", text, endpoints_out);
+    return parse_list("--endpoints", text, endpoints_out);
 }
 
 bool
 endpoints_complete(struct endpoints *endpoints)
 {
-    const char *source = "from another option", *variable = getenv("QUORDER_ENDPOINTS");
-    bool is_option_empty = endpoints->is_option_empty;
-    if (endpoints->count == 0) {
-        bool is_set = !is_empty_list(variable);
-        source = is_set ? "from QUORDER_ENDPOINTS" : "by default";
-        if (!parse_list("QUORDER_ENDPOINTS", is_set ? variable : ENDPOINTS_DEFAULT, endpoints)) {
-            return false;
-        }
-    }
-    if (is_option_empty) {
-        char listed[sizeof endpoints->items];
-        endpoints_text(endpoints, ",", listed, sizeof listed);
-        fprintf(stderr, "warning: --endpoints is empty; using %s %s.\n", listed, source);
-    }
-    return true;
+    const char *variable = getenv("QUORDER_ENDPOINTS");
+    return endpoints->count > 0 ||
+           parse_list("QUORDER_ENDPOINTS", variable != NULL ? variable : ENDPOINTS_DEFAULT,
+                      endpoints);
 }
 
 void

@@ -173,9 +173,9 @@ static bool
 add_default_endpoints(struct cluster *cluster)
 {
     const char *at = getenv("QUORDER_ENDPOINTS");
-    at = at == NULL ? "" : at + strspn(at, "," BLANKS);
+    at = at == NULL ? "127.0.0.1:7401" : at + strspn(at, "," BLANKS);
     if (*at == '\0') {
-        return add_endpoints(cluster, "127.0.0.1:7401");
+        return false;
     }
     while (*at != '\0') {
         size_t size = strcspn(at, "," BLANKS);

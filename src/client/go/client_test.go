@@ -39,6 +39,15 @@ func TestExpectedCluster(t *testing.T) {
 	}
 }
 
+func TestEmptyEndpoints(t *testing.T) {
+	t.Setenv("QUORDER_ENDPOINTS", " ")
+	for _, config := range []quorder.Config{{}, {Endpoints: []string{""}, IgnoreEnvironment: true}} {
+		if _, err := quorder.New(config); err == nil {
+			t.Errorf("%q was accepted", config.Endpoints)
+		}
+	}
+}
+
 func TestRanges(t *testing.T) {
 	_, q := start(t)
 	must(q.PutMachine(ctx, `{machine: bill, version: 1, initial: A, states: {A: {}, B: {final: true}},

@@ -68,8 +68,15 @@ func (c *Config) resolve() error {
 	if c.Token != "" && c.TokenFile != "" {
 		return errors.New("set either Token or TokenFile")
 	}
-	if c.Endpoints = splitEndpoints(c.Endpoints...); !c.IgnoreEnvironment {
+	isGiven := len(c.Endpoints) > 0
+	if c.Endpoints = splitEndpoints(c.Endpoints...); isGiven && len(c.Endpoints) == 0 {
+		return errors.New("the list of endpoints is empty")
+	}
+	if !c.IgnoreEnvironment {
 		c.readEnvironment()
+		if _, isSet := os.LookupEnv("QUORDER_ENDPOINTS"); isSet && len(c.Endpoints) == 0 {
+			return errors.New("QUORDER_ENDPOINTS is empty; give it the host:port of a node")
+		}
 	}
 	if len(c.Endpoints) == 0 {
 		c.Endpoints = []string{"127.0.0.1:7401"}

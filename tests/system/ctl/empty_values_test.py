@@ -21,7 +21,7 @@ ACCEPTED = "must be the id of a cluster"
 
 
 class EmptyValues(unittest.TestCase):
-    def usage_error(self, *words: str | pathlib.Path, endpoints: str = "") -> str:
+    def usage_error(self, *words: str | pathlib.Path, endpoints: str = "127.0.0.1:1") -> str:
         variables = dict(os.environ, QUORDER_CLUSTER="not an id", QUORDER_ENDPOINTS=endpoints)
         with tempfile.TemporaryDirectory() as directory:
             done = harness.run(words, env=variables, cwd=directory, capture_output=True, text=True,
@@ -65,18 +65,12 @@ class EmptyValues(unittest.TestCase):
             self.assertIn("--data needs a",
                           self.usage_error(ROOT / "cluster" / script, "--data", option, "--unknown"))
 
-    def test_empty_endpoints_count_as_omitted(self) -> None:
+    def test_empty_endpoints_are_an_error(self) -> None:
         for tool in TOOLS:
-            self.assertIn("QUORDER_ENDPOINTS must be", self.usage_error(*tool, "-e", "", endpoints="no-port"))
+            for empty in "", " ,":
+                self.assertIn("--endpoints is empty", self.usage_error(*tool, "-e", empty))
+                self.assertIn("QUORDER_ENDPOINTS is empty", self.usage_error(*tool, endpoints=empty))
+            self.assertIn(ACCEPTED, self.usage_error(*tool, "-e", "127.0.0.1:1", endpoints=""))
         for option in "-e", "--node":
-            self.assertIn(ACCEPTED, self.usage_error(*FORGET, option, "a:1", "-e", "", endpoints="no-port"))
+            self.assertIn("--endpoints is empty", self.usage_error(*FORGET, option, "127.0.0.1:1", "-e", ""))
         self.assertIn("--node must be", self.usage_error(*FORGET, "--node", ""))
-
-    def test_empty_endpoints_name_their_replacement(self) -> None:
-        for tool in TOOLS:
-            for variable, used in ("a:1", "a:1 from QUORDER_ENDPOINTS"), ("", "127.0.0.1:7401 by default"):
-                message = self.usage_error(*tool, "-e", "", "-e", " ", endpoints=variable)
-                self.assertEqual(message.count(f"warning: --endpoints is empty; using {used}."), 1)
-            self.assertNotIn("warning", self.usage_error(*tool, endpoints="a:1"))
-        for option in "-e", "--node":
-            self.assertIn("using b:2 from another option", self.usage_error(*FORGET, option, "b:2", "-e", ""))

@@ -106,11 +106,11 @@ class Events(Exporting):
         self.create("cart", "hidden", 1)
         token = put("shop", "--may", "read", "-m", "sale", "-m", "note")
         self.ctl("access", "on", token=put("admin", "--may", "admin"))
-        self.assertEqual(self.exported(token=token), sales)
-        self.assertIn("token is limited", self.ctl(*self.EXPORT, token=token).stderr)
+        self.assertEqual(self.exported("-m", "sale", token=token), sales)
+        self.assertIn("with --machine", self.ctl(*self.EXPORT, token=token, status=7).stderr)
+        self.assertIn("token is limited", self.ctl("feed", "tail", "--no-follow", token=token).stderr)
         self.assertEqual(self.ctl(*self.EXPORT, "-m", "sale", token=token).stderr, "")
         self.ctl(*self.EXPORT, "-m", "sale", "-m", "cart", token=token, status=7)
-        self.assertEqual(self.exported("-m", "sale", "-m", "cart", "--limit", 1, token=token), sales[:1])
         self.ctl("order", "export", "cart", token=token, status=7)
         self.ctl("cluster", "connections", token=token, status=7)  # The manual's script relies on this.
 
@@ -133,11 +133,11 @@ class NoLeader(harness.Test):
         self.addCleanup(self.cluster.resume, self.cluster.others(node))
         harness.eventually(lambda: self.cluster.call(node, "hello")["leader"] is None)
 
-        for words in (["-t1s"], ["-ojsonl", "--from-seq=3"]):
-            done = tail(*words)
-            self.assertIn("late", done.stdout)
-            self.assertIn("may be missing", done.stderr)
-        self.assertIn(f"add --node {address}", tail("-ojsonl", "-t1s", status=5).stderr)
+        done = tail("-t1s")
+        self.assertIn("late", done.stdout)
+        self.assertIn("may be missing", done.stderr)
+        for words in [], ["--from-seq=3"]:
+            self.assertIn(f"add --node {address}", tail("-ojsonl", "-t1s", *words, status=5).stderr)
         self.assertIn("name one --machine", tail("-ojsonl", "--node", address, "-t1s", status=5).stderr)
         events = rows(tail("-ojsonl", "--node", address, "--machine", "sale").stdout)
         self.assertEqual([event["id"] for event in events], ["early", "late"])

@@ -437,6 +437,9 @@ class Spellings(harness.Test):
         self.assertRegex(self.run_forget(*match, "--reason", "request", "--spelling", "eva@example.org"),
                          "forgotten +1")
         self.assertEqual(self.left(), ["e-va@example.org"])
+        self.assertIn("no order matches", self.run_forget("--match", "email=a", "--reason=r", status=1))
+        for ids, status in ("unknown\n", 1), ("", 0), (f"unknown\n{self.orders[0]}\n", 0):
+            self.ctl("order", "forget", "-", "--reason=r", input=ids, status=status)
 
     def test_the_list_includes_waiting_orders(self):
         self.create("a", "b")

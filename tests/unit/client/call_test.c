@@ -646,6 +646,8 @@ reads_endpoints_from_the_environment(void **state)
     errno = 0;
     assert_null(qo_client_open(NULL));
     assert_int_equal(errno, EINVAL);
+    assert_int_equal(setenv("QUORDER_ENDPOINTS", "", 1), 0);
+    assert_null(qo_client_open(NULL));
     assert_int_equal(unsetenv("QUORDER_ENDPOINTS"), 0);
 }
 

@@ -105,8 +105,8 @@ endpoints_have_a_host_and_a_port(void **state)
     }
     struct endpoints endpoints = {0};
     assert_true(endpoints_parse("a:1, b:2\r", &endpoints));
-    assert_true(endpoints_parse("", &endpoints) && endpoints_parse(" ,", &endpoints));
     assert_string_equal(endpoints.items[1], "b:2");
+    assert_false(endpoints_parse("", &endpoints) || endpoints_parse(" ,", &endpoints));
     assert_int_equal(setenv("QUORDER_ENDPOINTS", "h:1,h:2", 1), 0);
     endpoints.count = 0;
     assert_true(endpoints_complete(&endpoints));

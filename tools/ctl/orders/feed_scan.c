@@ -26,12 +26,12 @@ struct scan {
     int64_t progress_us;
 };
 
-/* An export fails if events may be missing. Other scans only warn: a table is read by a person,
- * who may be investigating an outage, and a poller gets the last events with its next call. */
+/* An export fails if events may be missing. A table only warns, because its reader may be
+ * investigating an outage. */
 static bool
 is_export(const struct ctl *ctl)
 {
-    return ctl->format != FORMAT_TABLE && ctl->from_seq <= 1 && ctl->limit == 0;
+    return ctl->format != FORMAT_TABLE;
 }
 
 /* -- The node -------------------------------------------------------------------------------- */
@@ -104,7 +104,14 @@ check_token(struct ctl *ctl, const struct qo_result *hello)
     json_t *covered = json_of_key(hello, "machines");
     size_t count = json_array_size(covered);
     int status = EXIT_OK;
-    if (count > 0 && ctl->machines_count == 0) {
+    if (count > 0 && ctl->machines_count == 0 && is_export(ctl)) {
+        const struct qo_failure failure = {
+            .code = QO_CODE_FORBIDDEN,
+            .needs = "machine",
+            .message = "This token is limited to some machines, so events would be missing. Name "
+                       "the machines to export with --machine."};
+        status = ctl_report_failure(ctl, QO_OUTCOME_FAILED, &failure, NULL);
+    } else if (count > 0 && ctl->machines_count == 0) {
         fprintf(stderr, "Warning: this token is limited to some machines, so the events of all "
                         "others are omitted.\n");
     }

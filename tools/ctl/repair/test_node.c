@@ -22,7 +22,7 @@ test_node_open(struct test_node *node, const struct ctl *ctl)
 {
     struct ctl *side = node->side = mem_zalloc(sizeof *side);
     char root_path[ROOT_PATH_SIZE];
-    if (!endpoints_parse(ctl->from, &side->endpoints)) {
+    if (ctl->from[0] != '\0' && !endpoints_parse(ctl->from, &side->endpoints)) {
         return false;
     }
     if (side->endpoints.count != 1) {

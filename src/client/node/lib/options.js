@@ -182,8 +182,7 @@ function guarded(log) {
  */
 function addressesOf(endpoints) {
   const split = (/** @type {string} */ text) => text.split(/[,\s]+/).filter(Boolean);
-  const configured = split(process.env.QUORDER_ENDPOINTS ?? '');
-  const given = endpoints ?? (configured.length > 0 ? configured : '127.0.0.1:7401');
+  const given = endpoints ?? process.env.QUORDER_ENDPOINTS ?? '127.0.0.1:7401';
   const list = typeof given === 'string' ? split(given) : given;
   const addresses = [...new Set(list.map((address) => address.trim()))];
   const areValid = addresses.every((address) => parseAddress(address));

@@ -146,6 +146,8 @@ test('endpoints may have blanks, and come from the environment by default', (t) 
   assert.deepEqual(addressesOf(undefined), ['c:3', 'd:4', 'e:5']);
   assert.deepEqual(addressesOf('a:1'), ['a:1']);
   process.env.QUORDER_ENDPOINTS = ' ';
+  assert.throws(() => addressesOf(null), /not ''/);
+  delete process.env.QUORDER_ENDPOINTS;
   assert.deepEqual(addressesOf(null), ['127.0.0.1:7401']);
   process.env.QUORDER_ENDPOINTS = 'nowhere';
   assert.throws(() => addressesOf(undefined), /not 'nowhere'/);

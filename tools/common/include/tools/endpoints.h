@@ -18,17 +18,14 @@ enum { ENDPOINTS_MAX = 16, ENDPOINT_SIZE = 272 };
 struct endpoints {
     char items[ENDPOINTS_MAX][ENDPOINT_SIZE];
     uint32_t count;
-    bool is_option_empty; /* The last list for endpoints_parse() was empty. */
 };
 
-/* Reads an option's list, separated by commas, spaces or line breaks. An empty list counts as an
- * omitted option, and leaves the addresses unchanged. If the list is invalid, prints a message and
- * returns false. */
+/* Reads an option's list, separated by commas, spaces or line breaks. If the list is empty or
+ * invalid, prints a message and returns false. */
 bool endpoints_parse(const char *text, struct endpoints *endpoints_out);
 
 /* Call this after the last option. Without addresses, reads QUORDER_ENDPOINTS, or ENDPOINTS_DEFAULT
- * if that variable is missing or empty. After an empty option, warns which addresses are used,
- * because they may be another cluster's. Fails like endpoints_parse(). */
+ * if that variable is not set. Fails like endpoints_parse(). */
 bool endpoints_complete(struct endpoints *endpoints);
 
 /* Adds an address, unless it is invalid, already in the list, or the list is full. */

@@ -760,11 +760,16 @@ public final class QuorderClient implements AutoCloseable {
     public QuorderClient build() {
       List<String> addresses =
           endpoints == null
-              ? Settings.parseEndpoints(environment.getOrDefault("QUORDER_ENDPOINTS", ""))
+              ? Settings.parseEndpoints(
+                  environment.getOrDefault("QUORDER_ENDPOINTS", "127.0.0.1:7401"))
               : endpoints;
+      if (addresses.isEmpty()) {
+        throw new IllegalArgumentException(
+            "QUORDER_ENDPOINTS is empty; give it the host:port of a node");
+      }
       return new QuorderClient(
           new Settings(
-              addresses.isEmpty() ? List.of("127.0.0.1:7401") : addresses,
+              addresses,
               Settings.parseCluster(
                   cluster == null ? environment.getOrDefault("QUORDER_CLUSTER", "") : cluster),
               name,

@@ -273,6 +273,6 @@ class Deployment:
         host.write("relay/shop.pgpass", f"{server}:shop:relay:{self.postgres.password}\n")
         variables = read_assignments(adapt(self.manual.block("postgres", "RELAY_ARGUMENTS"), {
             ENDPOINTS: self.endpoints(),
-            "db-1:5432/reports": f"{server}/shop --metrics-listen {host.ip}:7490"}))
+            "db-1:5432/reports": f"{server}/shop?sslmode=disable --metrics-listen {host.ip}:7490"}))
         return self.start_client(host, "quorder-relay@shop", self.manual.file("quorder-relay@.service"),
                                  "relay", **variables)

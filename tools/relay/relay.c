@@ -70,8 +70,7 @@ relay_problem(enum subject subject, const char *format, ...)
     int64_t now_us = clock_monotonic_us();
     pthread_mutex_lock(&problems_mutex);
     char *last = problems[subject].text;
-    /* Unrouted events may be intended, and then occur all the time. */
-    bool is_same = strcmp(last, text) == 0 || subject == SUBJECT_UNROUTED;
+    bool is_same = strcmp(last, text) == 0;
     int64_t quiet_ms = is_same ? RELAY_LOG_SAME_MS : RELAY_LOG_OTHER_MS;
     memcpy(problems[subject].latest, text, strlen(text) + 1);
     problems[subject].reported_us = now_us;

@@ -17,13 +17,15 @@
 
 struct leases;
 
+enum personal_choice { PERSONAL_UNCHOSEN, PERSONAL_WITH, PERSONAL_WITHOUT };
+
 struct relay {
     /* From the command line; read-only once the worker runs. */
     const char *name; /* Of the consumer, the hold or the Kafka consumer group. */
     struct address address;
     const char *refused;
     const char *kafka_config, *password_file, *amqp_ca_file; /* Each may be NULL. */
-    bool without_personal, require_queue;
+    enum personal_choice personal; /* An archive sets it at its start, from its own record. */
     uint32_t file_seconds;
     int64_t replay_from_us; /* 0 without --replay-from. */
 
@@ -67,7 +69,6 @@ enum subject {
     /* The following problems do not hold up the job. */
     SUBJECT_LIBRARY,
     SUBJECT_FAILED,    /* An event that was reported as failed. */
-    SUBJECT_UNROUTED,  /* An event that has reached no queue. */
     SUBJECT_REFUSED,   /* A message that was copied to --refused. */
     SUBJECT_FORBIDDEN, /* The same for the code `forbidden`, which other codes must not hide. */
     SUBJECT_COUNT

@@ -23,8 +23,6 @@
 /* Events in memory. Each lease is also limited to one message of the protocol, 1 MiB. */
 #define RELAY_LEASES_MAX 8
 #define RELAY_LEASE_EVENTS_MAX 500
-/* `lease_ms` of a consumer that the relay creates: the delay after a relay was killed. */
-#define RELAY_LEASE_MS 10000
 #define RELAY_DEFINITION_MS 2000 /* Between reads of the consumer's definition. */
 
 /* An operator can end a lease at any time. So the relay renews it after RELAY_RENEW_MS at the

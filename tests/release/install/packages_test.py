@@ -304,7 +304,7 @@ class Debian(unittest.TestCase):
                      "/usr/share/man/man8/quorder-relay.8.gz"):
             self.inside("test", "-e", path)
         self.inside("setpriv", "--reuid=quorder-relay", "--regid=quorder-relay", "--clear-groups", "sh", "-c",
-                    f"quorder-relay -e {ADDRESS} out copy --to dir:/tmp/copy --file-seconds 1 & "
+                    f"quorder-relay -e {ADDRESS} out copy --to dir:/tmp/copy --with-personal --file-seconds 1 & "
                     "until ls /tmp/copy/*/*.jsonl.gz; do kill -0 $! || exit 1; sleep 0.1; done; "
                     "kill $!; wait $!")
         self.assertIn("libpq5", self.inside("dpkg-query", "--status", "quorder-relay"))

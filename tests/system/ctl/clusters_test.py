@@ -39,7 +39,8 @@ class Clusters(harness.Test):
         yield TOOLS / "replay" / "quorder-replay", "--made", "1"
         yield TOOLS / "gate" / "quorder-gate", "--listen", f"127.0.0.1:{self.cluster.base + 9}"
         if (TOOLS / "relay" / "quorder-relay").exists():
-            yield TOOLS / "relay" / "quorder-relay", "out", "all", "--to", f"dir:{self.cluster.directory}/all"
+            yield (TOOLS / "relay" / "quorder-relay", "out", "all", "--with-personal",
+                   "--to", f"dir:{self.cluster.directory}/all")
 
     def test_two_clusters_are_noticed(self):
         # On a busy host, a node can answer so late that the client takes it for hanging.

@@ -156,7 +156,8 @@ class Readers(Stored):
         path = self.cluster.directory / "archive"
         for last in "before", "after":  # The second run reads its position from the files.
             seq = self.create(last, "toggle")
-            running = self.relay("out", "archive", "--to", f"dir:{path}", "--file-seconds", "1")
+            running = self.relay("out", "archive", "--to", f"dir:{path}", "--with-personal",
+                                 "--file-seconds", "1")
             eventually(lambda seq=seq: relay.archived_seq(path) >= seq, what="the archive")
             running.stop()
         self.same(contents(relay.read_archive(path)), contents(self.events))

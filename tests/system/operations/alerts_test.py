@@ -110,6 +110,7 @@ class Alerts(harness.Test):
         self.small = Gate(self.cluster, "--threads", "1", port=12,
                           launcher=("prlimit", f"--nofile={GATEWAY_FILES}"))
         self.relay = relay.Relay(self.cluster, "out", "archive", "--to", f"dir:{directory}/archive",
+                                 "--with-personal",
                                  watched=True)
         self.addCleanup(self.kill_relay)
         self.backup = harness.Process(

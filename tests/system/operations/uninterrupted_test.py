@@ -68,7 +68,7 @@ class Programs(unittest.TestCase):
         self.start("tail", CTL, "feed", "tail", "--from-seq", "1")
         self.start("backup", CTL, "backup", "follow", self.folder / "backup")
         self.start("relay", BUILD / "tools/relay/quorder-relay", "out", "archive", "--file-seconds", "1",
-                   "--to", f"dir:{self.folder}/archive")
+                   "--to", f"dir:{self.folder}/archive", "--with-personal")
         eventually(lambda: self.count_states() == 1, what="the first backup")
 
     def start(self, name, *line):

@@ -157,6 +157,7 @@ class Callers:
     def test_relay(self):
         broker = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         broker.settimeout(harness.HANG)
+        self.cluster.call(1, "consumer.put", name=self.name)
         out = relay.Relay(self.through_recorder(), "out", self.name,
                           "--to", f"amqp://guest@127.0.0.1:{broker.getsockname()[1]}/?exchange=orders")
         self.addCleanup(out.end)

@@ -30,10 +30,10 @@ events: {end: {from: OPEN, to: DONE}}
 
 
 class Base(relay.Test):
-    def archive(self, name, *options, seconds=1, **more):
+    def archive(self, name, *options, seconds=1, choice=("--with-personal",), **more):
         self.path = self.cluster.directory / "archives" / name
-        return self.relay("out", name, "--to", f"dir:{self.path}", "--file-seconds", seconds, *options,
-                          **more)
+        return self.relay("out", name, "--to", f"dir:{self.path}", "--file-seconds", seconds, *choice,
+                          *options, **more)
 
     def hold(self, name):
         return next((hold["seq"] for hold in self.call("keep.status")["holds"] if hold["name"] == name), None)
@@ -101,13 +101,36 @@ class Files(Base):
         # The later version also makes the values of earlier ones personal.
         marked = relay.PARCEL.replace("note: {type: string", "note: {personal: true, type: string")
         self.call("machine.put", source=marked.replace("version: 1", "version: 2"))
-        self.archive("anonymous", "--without-personal")
+        self.archive("anonymous", choice=["--without-personal"])
         self.wait_for(self.feed()[-1]["seq"])
         self.call("order.forget", id="c-1", reason="request 7")
         self.wait_for(self.feed()[-1]["seq"])
         events = [event for event in read_archive(self.path) if event["id"] == "c-1"]
         self.assertEqual(events, self.feed(ids=["c-1"]))
         self.assertEqual(events[-1]["attributes"], {"to": None, "note": None})
+
+    def test_a_new_archive_chooses_and_keeps_its_choice(self):
+        self.archive("chosen", choice=()).fails("--without-personal to omit them, or --with-personal", 2)
+        self.assertIsNone(self.hold("chosen"))
+        for choice in ["--without-personal"], []:
+            running = self.archive("chosen", choice=choice)
+            self.wait_for(self.create(f"chosen-{len(choice)}", attributes={"to": "Ida"}))
+            running.stop()
+        self.assertNotIn("Ida", str(read_archive(self.path)))
+        self.archive("chosen").fails("was written with --without-personal", 2)
+
+    def test_an_archive_without_a_recorded_choice_continues(self):
+        running = self.archive("unrecorded")
+        self.wait_for(self.create("u-1"))
+        running.stop()
+        record = self.path / ".epoch"
+        record.write_text(record.read_text().replace(',"personal":true', ""))
+        running = self.archive("unrecorded", choice=())
+        self.wait_for(self.create("u-2", attributes={"to": "Ida"}))
+        running.stop()
+        self.assertIn("new files have them", running.log())
+        self.assertEqual(read_archive(self.path), self.feed())
+        self.archive("unrecorded", choice=["--without-personal"]).fails("written with --with-personal", 2)
 
     def test_rights(self):
         token = self.principal("archiver", "read")
@@ -188,7 +211,7 @@ class Files(Base):
                 (2, "in needs --refused", "in", "n", "--from", kafka),
                 (2, "must differ", "in", "n", "--from", kafka, "--refused", "t"),
                 (2, "only for dir:", "out", "n", "--to", kafka, "--without-personal"),
-                (2, "--require-queue is only", "out", "n", "--to", kafka, "--require-queue"),
+                (2, "choose either", "out", "n", "--to", kafka, "--with-personal", "--without-personal"),
                 (2, "needs HOST:PORT", "out", "n", "--to", kafka, "--metrics-listen", "7490"),
                 (2, "--refused is only for in", "out", "n", "--to", kafka, "--refused", "r"),
                 (2, "only for amqps://", "out", "n", "--to", amqp, "--amqp-ca-file", "x"),

@@ -114,9 +114,11 @@ class Common:
 
     # -- Out -------------------------------------------------------------------------------------------
 
-    def test_out_creates_the_consumer_and_waits_for_the_destination(self):
+    def test_out_needs_its_consumer_and_waits_for_the_destination(self):
         self.create("o-1", attributes={"note": "Grüße", "weight": 19.99}, trace=TRACE)
         self.create("o-2", trace="not a traceparent")
+        self.out("all").fails("create it with `quorderctl consumer put all`")
+        self.call("consumer.put", name="all", from_seq=1)
         running = self.out("all", watched=True)
         running.says("waiting for the")
         self.wait_for_reason("all", r"The relay \S+ reports: waiting for the .*'all'")
@@ -150,7 +152,7 @@ class Common:
         order = {"state": "SENT", "version": 3, "attributes": {"note": "fragile"}}
         self.check_delivery("sent", [dict(self.feed(ids=["p-1"])[1], order=order)])
         self.call("consumer.remove", name="sent")
-        running.fails("not_found: it was removed, or the cluster was restored from an older backup; create")
+        running.fails("does not exist, perhaps after a removal")
         self.call("consumer.put", name="hook", url="http://127.0.0.1:1/")
         self.out("hook", to=self.broker.to("sent")).fails("has a url")
 
@@ -254,7 +256,6 @@ class Common:
         self.call("consumer.put", name="watched")
         token = self.principal("reader", "read")
         self.turn_access_on()
-        self.out("new", to=self.broker.to("watched"), token_file=token).fails("forbidden")
         self.out("watched", token_file=token)
         self.send("guarded", line("r-0", "go", attributes={"note": "a"}),
                   line("r-1", "edit", attributes={"due": "2030-01-01"}), line("r-2", actor="eva"),
@@ -305,7 +306,7 @@ class Common:
         self.call("consumer.put", name="events", lease_ms=2000, from_seq=seq)
         path = self.cluster.directory / "archive"
         relays = [self.into("commands"), self.out("events"),
-                  self.relay("out", "files", "--to", f"dir:{path}", "--file-seconds", 1),
+                  self.relay("out", "files", "--to", f"dir:{path}", "--with-personal", "--file-seconds", 1),
                   self.into("commands"), self.out("events")]
 
         def kill_relays():
@@ -487,27 +488,22 @@ class RabbitMQ(Common, incoming.RabbitMQ, relay.Test):
 
     def test_events_without_a_queue(self):
         with self.broker.channel() as channel:
-            for name in "lax", "strict":
-                channel.exchange_declare(name, "topic", durable=True)
-                channel.queue_declare(name, durable=True)
-                channel.queue_bind(name, name, "parcel.create")
-                channel.queue_bind(name, name, "parcel.send")
-                self.call("consumer.put", name=name, retry_ms=[3600000])
+            channel.exchange_declare("strict", "topic", durable=True)
+            channel.queue_declare("strict", durable=True)
+            channel.queue_bind("strict", "strict", "parcel.create")
+            channel.queue_bind("strict", "strict", "parcel.send")
+        self.call("consumer.put", name="strict", retry_ms=[3600000])
         orders = self.create_many("routed", 40)
         edits = [self.call("order.transition", id=order, event="edit")["seq"] for order in orders[::4]]
         for order in orders:
             self.call("order.transition", id=order, event="send")
         events = self.feed(ids=orders)
 
-        running = self.out("lax", watched=True)
-        running.says("was dropped: no queue is bound to 'parcel.edit'")
-        self.check_delivery("lax", [event for event in events if event["seq"] not in edits])
-        self.assertEqual(running.metric("unrouted_events_total"), len(edits))
-        running.wait_until_ready()
-
-        self.out("strict", "--require-queue").says("has failed: no queue")
+        running = self.out("strict", watched=True)
+        running.says("has failed: no queue")
         eventually(lambda: self.consumer("strict")["lag"] == 0, what="the events of the other orders")
         self.assertEqual(self.failed("strict"), dict.fromkeys(edits, "no queue is bound to 'parcel.edit'"))
+        self.assertEqual(running.metric("unrouted_events_total"), len(edits))
         with self.broker.channel() as channel:
             channel.queue_bind("strict", "strict", "parcel.edit")
         self.call("consumer.retry", name="strict")
@@ -518,7 +514,7 @@ class RabbitMQ(Common, incoming.RabbitMQ, relay.Test):
             channel.exchange_declare("unbound", "fanout", durable=True)
         self.call("consumer.put", name="unbound", max_failures=1, retry_ms=[100, 3600000])
         self.create_many("unbound", 3)
-        running = self.out("unbound", "--require-queue", watched=True)
+        running = self.out("unbound", watched=True)
         eventually(lambda: (running.metric("stalled_seconds") or 0) > 3, what="no progress")
         self.assertRegex("%d %s" % running.get("/readyz"), "^503 waiting: the consumer is blocked")
         self.assertEqual(running.metric("waiting", "broker"), 1)

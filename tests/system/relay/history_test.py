@@ -88,7 +88,8 @@ class Archive(Base):
         return self.cluster.directory / self.name
 
     def copy(self, *options, **more):
-        return self.relay("out", self.name, "--to", f"dir:{self.path}", "--file-seconds", 1, *options, **more)
+        return self.relay("out", self.name, "--to", f"dir:{self.path}", "--file-seconds", 1,
+                          "--with-personal", *options, **more)
 
     def copied_seq(self):
         return archived_seq(self.path)

@@ -491,6 +491,19 @@ class Outages(Base):
         strict.says("SSL was required")
         self.assertNotRegex(running.log() + strict.log(), f"secret|{server.password}")
 
+    def test_another_host_needs_tls_by_default(self):
+        remote = server.uri().replace("127.0.0.1", "127.1")  # The relay does not take this for loopback.
+        running = self.copy(uri=remote)
+        running.says("SSL was required; turn on TLS in the server, or add ?sslmode=disable")
+        running.stop()
+        with mock.patch.dict(os.environ, PGSSLMODE="disable"):
+            running = self.copy(uri=remote)
+        self.caught_up()
+        running.stop()
+        self.copy(uri=remote + "?sslmode=disable")
+        self.sale("plaintext")
+        self.caught_up()
+
     def test_command_line(self):
         host = f"127.0.0.1:{server.port}"
         without = BUILD / "tests/support/qo_relay_without_libpq"
@@ -660,6 +673,7 @@ class Servers(Base):
         self.caught_up()
         sql = "SELECT ssl FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) WHERE usename = 'relay' LIMIT 1"
         self.assertEqual(eventually(lambda: self.sql(sql)), "t")
+        self.copy(uri=server.uri().replace("127.0.0.1", "127.1")).says("root certificate file")
 
     def test_pool_keeps_no_state(self):
         with server.pool() as uri:
@@ -840,6 +854,9 @@ class Retention(Base):
     machines = (*Base.machines, simple("hour", more="keep: 1h", a="string, personal: true"),
                 simple("day", more="keep: 1d\nforget: 1h", a="string, personal: true"))
 
+    def copy(self, *options, **more):
+        return super().copy("--with-personal", *options, **more)
+
     def first_seq(self, machine):
         return self.call("keep.status", machine=machine)["machines"][0]["first_seq"]
 
@@ -854,8 +871,9 @@ class Retention(Base):
         self.call("order.forget", id="ended-day-2", reason="due soon")
         self.assertLess(1, self.first_seq("day"))
         self.assertLess(self.first_seq("day"), self.first_seq("hour"))
+        super().copy().fails("the machine 'hour' has personal attributes and `keep`, but no `forget`")
+        self.assertEqual(self.sql("SELECT count(*) FROM @.orders"), "0")
         running = self.empty_tables()
-        self.assertEqual(re.findall("warning: the machine '(.*)'", running.log()), ["hour"])
         wanted = read_cluster(self.client)
         self.assertIn("live-hour-0", wanted[0])
         with self.blocked_orders():

@@ -61,24 +61,6 @@ publish_event(struct rabbit *rabbit, const struct qo_event *event, const struct 
     return rabbit_check_status(rabbit, status);
 }
 
-/* An event without a queue counts as done unless --require-queue is set, because the bindings of
- * the exchange may select only some events. */
-static void
-handle_unrouted(const struct relay *relay, struct outgoing *one)
-{
-    metrics_count(COUNTER_EVENTS_UNROUTED, 1);
-    if (relay->require_queue) {
-        return;
-    }
-    one->obstacle = OBSTACLE_NONE;
-    one->is_confirmed = true;
-    relay_problem(SUBJECT_UNROUTED,
-                  "the event with seq %llu was dropped: no queue is bound to '%s.%s' at the "
-                  "exchange '%s'; with --require-queue, such events fail and are retried",
-                  (unsigned long long)one->event->seq, one->event->machine, one->event->event,
-                  relay->address.name);
-}
-
 /* Waits for the outcome of the last `count` messages. Returns false if the channel is closed. */
 static bool
 settle_part(struct amqp_out *out, struct outgoing **part, size_t count)
@@ -86,7 +68,7 @@ settle_part(struct amqp_out *out, struct outgoing **part, size_t count)
     bool is_open = count == 0 || rabbit_await_confirms(out->rabbit, part, count);
     for (size_t i = 0; i < count; i++) {
         if (part[i]->obstacle == OBSTACLE_UNROUTED) {
-            handle_unrouted(out->rabbit->relay, part[i]);
+            metrics_count(COUNTER_EVENTS_UNROUTED, 1);
         }
     }
     if (out->rabbit->size_max != 0 && count == 1) {

@@ -136,6 +136,34 @@ find_hold(struct archive *archive, const struct qo_result *status)
 
 /* -- Starting -------------------------------------------------------------------------------- */
 
+/* Sets the choice of the relay and of the files. Returns an exit status. */
+static int
+choose_personal(struct relay *relay, struct files *files)
+{
+    const enum personal_choice given = relay->personal, stored = files->personal;
+    if (given == PERSONAL_UNCHOSEN && files->epoch == 0) {
+        relay_log("order.forget cannot erase personal values from files, so a new archive needs a "
+                  "choice: add --without-personal to omit them, or --with-personal to keep them");
+        return EXIT_USAGE;
+    }
+    if (given != PERSONAL_UNCHOSEN && stored != PERSONAL_UNCHOSEN && given != stored) {
+        relay_log("the archive in %s was written with --%s-personal; continue with that option, or "
+                  "start a new archive, with another name and directory",
+                  files->path, stored == PERSONAL_WITH ? "with" : "without");
+        return EXIT_USAGE;
+    }
+    if (stored == PERSONAL_UNCHOSEN) {
+        files->personal = given != PERSONAL_UNCHOSEN ? given : PERSONAL_WITH;
+    }
+    if (stored == PERSONAL_UNCHOSEN && files->epoch != 0) {
+        relay_log("the archive in %s does not record whether its files have personal values; new "
+                  "files %s them",
+                  files->path, files->personal == PERSONAL_WITH ? "have" : "omit");
+    }
+    relay->personal = files->personal;
+    return EXIT_OK;
+}
+
 static bool
 check_epoch(struct archive *archive)
 {
@@ -231,7 +259,7 @@ start_archive(struct archive *archive)
 static char *
 print_line(const struct archive *archive, const struct qo_event *event)
 {
-    if (!archive->relay->without_personal) {
+    if (archive->relay->personal != PERSONAL_WITHOUT) {
         return print_event(event);
     }
     json_t *object = json_of_event(event);
@@ -270,7 +298,7 @@ write_page(struct archive *archive, const struct qo_result *page, uint64_t end_s
         report_removal(archive);
         return;
     }
-    if (count > 0 && archive->relay->without_personal &&
+    if (count > 0 && archive->relay->personal == PERSONAL_WITHOUT &&
         !personal_update(&archive->personal, archive->relay, &archive->status)) {
         return; /* The page is read again. */
     }
@@ -375,9 +403,9 @@ int
 archive_run(struct relay *relay)
 {
     struct archive archive = {.relay = relay};
-    if (!files_open(&archive.files, relay->address.path)) {
-        archive.status = EXIT_ERROR;
-    }
+    archive.status = files_open(&archive.files, relay->address.path)
+                         ? choose_personal(relay, &archive.files)
+                         : EXIT_ERROR;
     while (archive_continues(&archive)) {
         if (start_archive(&archive)) {
             copy_feed(&archive);

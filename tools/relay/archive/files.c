@@ -149,6 +149,7 @@ read_records(struct files *files, const char *newest)
         (stored.event.seq < files->archived_seq && !read_record(files, newest, &archived))) {
         return false;
     }
+    files->personal = stored.personal;
     files->epoch = stored.epoch != 0 ? stored.epoch : archived.epoch;
     files->last = archived.epoch == files->epoch && archived.event.seq > stored.event.seq
                       ? archived.event
@@ -255,10 +256,11 @@ files_set_epoch(struct files *files, uint64_t epoch)
 {
     int directory = files->directory;
     int file = openat(directory, NEW_EPOCH_NAME, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
-    bool is_set = (file >= 0 && record_write(file, epoch, files->last) && fsync(file) == 0 &&
-                   renameat(directory, NEW_EPOCH_NAME, directory, EPOCH_NAME) == 0 &&
-                   fsync(directory) == 0) ||
-                  report_errno(files, "write", EPOCH_NAME);
+    bool is_set =
+        (file >= 0 && record_write(file, epoch, files->last, files->personal == PERSONAL_WITH) &&
+         fsync(file) == 0 && renameat(directory, NEW_EPOCH_NAME, directory, EPOCH_NAME) == 0 &&
+         fsync(directory) == 0) ||
+        report_errno(files, "write", EPOCH_NAME);
     if (file >= 0) {
         (void)close(file);
     }

@@ -3,8 +3,9 @@
  *
  *   YYYY-MM-DD/FIRST-LAST.jsonl.gz   finished files
  *   .partial                         the open file; a new relay discards it
- *   .epoch                           the cluster's epoch, and the seq and time of the last event;
- *                                    it outlasts files that are moved away
+ *   .epoch                           the cluster's epoch, the seq and time of the last event, and
+ *                                    whether the files have personal values; it outlasts files that
+ *                                    are moved away
  *   .older                           exists while a new archive copies the events before its hold,
  *                                    and has the last archived seq, as the hold cannot
  *
@@ -21,11 +22,12 @@
 
 struct files {
     const char *path;
-    int directory;          /* Locked, so that only one relay uses it. */
-    uint64_t epoch;         /* 0 in a new archive. */
-    uint64_t archived_seq;  /* The last seq in a finished file, or 0. */
-    struct event_mark last; /* The last event of `epoch` that was written, if it is known. */
-    int older;              /* The file .older, or -1. */
+    int directory;                 /* Locked, so that only one relay uses it. */
+    uint64_t epoch;                /* 0 in a new archive. */
+    uint64_t archived_seq;         /* The last seq in a finished file, or 0. */
+    struct event_mark last;        /* The last event of `epoch` that was written, if it is known. */
+    enum personal_choice personal; /* Unchosen in a new archive, and in one of an older relay. */
+    int older;                     /* The file .older, or -1. */
 
     /* The open file. */
     size_t size; /* Before compression; 0 if no file is open. */
@@ -35,12 +37,12 @@ struct files {
     int64_t first_at_us;
 };
 
-/* Creates and locks the directory, and reads `epoch`, `archived_seq` and `last`. Call files_close()
- * even after a failure. */
+/* Creates and locks the directory, and reads `epoch`, `archived_seq`, `last` and `personal`. Call
+ * files_close() even after a failure. */
 bool files_open(struct files *files, const char *path);
 void files_close(struct files *files);
 
-/* Stores the epoch, together with `last`. */
+/* Stores the epoch, together with `last` and `personal`. */
 bool files_set_epoch(struct files *files, uint64_t epoch);
 /* These create and remove the file .older. */
 bool files_begin_older(struct files *files);

@@ -40,20 +40,26 @@ record_read_last(int file)
     json_t *object =
         error == Z_OK ? json_loadb((const char *)line.data, line.size, JSON_ALLOW_NUL, NULL) : NULL;
     json_int_t epoch = 0, seq = 0, at_us = 0;
-    bool is_read =
-        json_unpack(object, "{s:I,s?I,s?I}", "epoch", &epoch, "seq", &seq, "at", &at_us) == 0;
+    int personal = -1;
+    bool is_read = json_unpack(object, "{s:I,s?I,s?I,s?b}", "epoch", &epoch, "seq", &seq, "at",
+                               &at_us, "personal", &personal) == 0;
     json_decref(object);
     buf_free(&line);
     if (!is_read || epoch == 0) {
         return (struct record){.is_damaged = true};
     }
     return (struct record){.epoch = (uint64_t)epoch,
-                           .event = {.seq = (uint64_t)seq, .at_us = at_us}};
+                           .event = {.seq = (uint64_t)seq, .at_us = at_us},
+                           .personal = personal < 0   ? PERSONAL_UNCHOSEN
+                                       : personal > 0 ? PERSONAL_WITH
+                                                      : PERSONAL_WITHOUT};
 }
 
 bool
-record_write(int file, uint64_t epoch, struct event_mark event)
+record_write(int file, uint64_t epoch, struct event_mark event, bool has_personal)
 {
-    return dprintf(file, "{\"epoch\":%" PRIu64 ",\"seq\":%" PRIu64 ",\"at\":%" PRId64 "}\n", epoch,
-                   event.seq, event.at_us) > 0;
+    return dprintf(file,
+                   "{\"epoch\":%" PRIu64 ",\"seq\":%" PRIu64 ",\"at\":%" PRId64
+                   ",\"personal\":%s}\n",
+                   epoch, event.seq, event.at_us, has_personal ? "true" : "false") > 0;
 }

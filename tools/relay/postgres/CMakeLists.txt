@@ -7,5 +7,5 @@ if(NOT LIBPQ_FOUND)
 endif()
 target_sources(quorder-relay PRIVATE
     catalog.c cluster.c columns.c database.c events.c first_copy.c leftovers.c orders.c postgres.c
-    schema.c views.c)
+    schema.c uri.c views.c)
 target_link_libraries(quorder-relay PRIVATE PkgConfig::LIBPQ)

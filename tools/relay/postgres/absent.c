@@ -3,7 +3,7 @@
 #include "tools/options.h"
 
 const char *
-postgres_check_uri(const char *uri)
+postgres_prepare(const char *uri)
 {
     (void)uri;
     return "this relay was built without libpq, which postgres:// needs; run `cluster/packages "

@@ -58,9 +58,9 @@ add_version(struct copied_machine *summary, const struct machine *machine)
         }
     }
     renames_mark_personal(summary->personal, summary->renames, machine);
-    summary->escapes_erasure = json_object_size(summary->personal) > 0 &&
-                               machine_keep(machine, &period) != 0 &&
-                               machine_forget(machine, &period) == 0;
+    summary->escapes_erasure =
+        json_object_size(summary->personal) > 0 && json_object_size(summary->finals) > 0 &&
+        machine_keep(machine, &period) != 0 && machine_forget(machine, &period) == 0;
 }
 
 static bool
@@ -87,11 +87,14 @@ read_version(struct copy *copy, const struct qo_machine *listed, bool is_latest)
         summary->versions = first;
     }
     add_version(summary, machine);
-    if (is_latest && summary->escapes_erasure && !copy->relay->without_personal) {
-        relay_log("warning: the machine '%s' has personal attributes and `keep`, but no `forget`, "
-                  "and erasure cannot reach the rows of an order that retention has removed; add "
-                  "`forget`, or use --without-personal",
-                  summary->name);
+    if (is_latest && summary->escapes_erasure && copy->relay->personal == PERSONAL_UNCHOSEN) {
+        relay_log(
+            "the machine '%s' has personal attributes and `keep`, but no `forget`, so erasure "
+            "would miss the rows of orders that retention has removed; add `forget` to it, or use "
+            "--without-personal, or use --with-personal and erase those rows yourself",
+            summary->name);
+        copy->status = EXIT_ERROR;
+        return false;
     }
     return true;
 }
@@ -144,6 +147,6 @@ const json_t *
 catalog_omitted(const struct copy *copy, const char *machine)
 {
     const struct copied_machine *summary =
-        copy->relay->without_personal ? find_machine(&copy->catalog, machine) : NULL;
+        copy->relay->personal == PERSONAL_WITHOUT ? find_machine(&copy->catalog, machine) : NULL;
     return summary != NULL ? summary->personal : NULL;
 }

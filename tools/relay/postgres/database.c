@@ -9,7 +9,6 @@
 
 #include "common/clock.h"
 #include "common/hash.h"
-#include "postgres/postgres.h"
 
 enum { HASH_BYTES = 4 };
 
@@ -101,6 +100,11 @@ report_error(const struct database *database, const PGresult *result)
                       "waiting for PostgreSQL: error %s, possibly from your index or trigger; the "
                       "server's log has the message, which may quote an order",
                       PQresultErrorField(result, PG_DIAG_SQLSTATE));
+    } else if (strstr(text, "SSL was required") != NULL) {
+        relay_problem(SUBJECT_BROKER,
+                      "waiting for PostgreSQL: %s; turn on TLS in the server, or add "
+                      "?sslmode=disable to --to",
+                      text);
     } else if (text[0] != '\0') { /* Otherwise await_server() has given up. */
         relay_problem(SUBJECT_BROKER, "waiting for PostgreSQL: %s", text);
     }
@@ -114,17 +118,6 @@ ignore_notice(void *context, const char *message)
 }
 
 /* -- Connecting ------------------------------------------------------------------------------ */
-
-const char *
-postgres_check_uri(const char *uri)
-{
-    PQconninfoOption *options = PQconninfoParse(uri, NULL); /* Its error would quote the URI. */
-    bool is_valid = options != NULL;
-    PQconninfoFree(options);
-    return is_valid ? NULL
-                    : "--to has an unknown parameter, or an invalid host or %XX: "
-                      "postgres://USER@HOST:PORT/DATABASE?NAME=VALUE";
-}
 
 bool
 database_open(struct database *database, struct relay *relay)

@@ -47,7 +47,7 @@ add_event(const struct copy *copy, const struct qo_event *event, struct buf *jso
           struct columns *rows)
 {
     /* As in the archive, `@forget` is complete: it has no personal values. */
-    bool omits = copy->relay->without_personal && !is_forget(event);
+    bool omits = copy->relay->personal == PERSONAL_WITHOUT && !is_forget(event);
     bool is_timer = event->actor != NULL && strcmp(event->actor, "timer") == 0;
     const json_t *omitted = omits ? catalog_omitted(copy, event->machine) : NULL;
     struct qo_value levels;

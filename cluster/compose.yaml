@@ -60,7 +60,7 @@ services:
     volumes: ["node-3:/var/lib/quorder"]
   gate:
     <<: *server
-    command: [quorder-gate, --listen, "0.0.0.0:7480"]
+    command: [quorder-gate, --listen, "0.0.0.0:7480", --allow-host, gate]
     environment: *environment
     ports: ["127.0.0.1:7480:7480"]
     tmpfs: [/tmp, /var/lib/quorder]

@@ -163,87 +163,28 @@ rivals_free(struct rivals *rivals)
     *rivals = (struct rivals){0};
 }
 
-/* -- The warning ------------------------------------------------------------------------------- */
-
-/* Appends a word for a shell. Control characters become wildcards, which a terminal can show. */
-static void
-put_quoted(struct buf *line, const char *word)
-{
-    buf_put_u8(line, '\'');
-    for (const uint8_t *at = (const uint8_t *)word; *at != 0; at++) {
-        if (*at == '\'' || *at < ' ' || *at == 0x7f) {
-            buf_format(line, "'%s'", *at == '\'' ? "\\'" : "?");
-        } else {
-            buf_put_u8(line, *at);
-        }
-    }
-    buf_put_u8(line, '\'');
-}
-
-/* The wildcard also matches the files that a download keeps for a full backup. */
-static void
-put_full_backup(struct buf *line, const char *name)
-{
-    buf_put_u8(line, ' ');
-    put_quoted(line, name);
-    buf_put_u8(line, '*');
-}
-
-/* Appends a command that hides the epochs after `epoch`, up to `last`. No --until selects the
- * history of a rival, and the report of a restore would take its erasures and revocations from the
- * later epochs too. */
-static void
-put_move(struct buf *line, const struct series *series, uint64_t epoch, uint64_t last)
-{
-    buf_format(line, "(cd ");
-    put_quoted(line, series->directory);
-    buf_format(line, " && mkdir -p later-epochs && mv -t later-epochs --");
-    for (uint32_t i = 0; i < series->states_count; i++) {
-        if (series->states[i].manifest.epoch > epoch && series->states[i].manifest.epoch <= last) {
-            put_full_backup(line, series->states[i].name);
-        }
-    }
-    for (uint32_t i = 0; i < series->damaged_count; i++) {
-        if (series->damaged[i].epoch > epoch && series->damaged[i].epoch <= last) {
-            put_full_backup(line, series->damaged[i].name);
-        }
-    }
-    for (uint32_t i = 0; i < series->segments_count; i++) {
-        if (series->segments[i].epoch > epoch && series->segments[i].epoch <= last) {
-            epoch = series->segments[i].epoch;
-            buf_put_u8(line, ' ');
-            put_quoted(line, series->cluster_id);
-            buf_format(line, ".%" PRIu64 ".*", epoch);
-        }
-    }
-    buf_put_u8(line, ')');
-}
-
 void
-rivals_put_move(struct buf *line, const struct series *series, uint64_t epoch)
+rivals_print(const struct rivals *rivals, const char *program)
 {
-    put_move(line, series, epoch - 1, epoch);
-}
-
-void
-rivals_warn(const struct rivals *rivals, const struct series *series, const char *program)
-{
-    char began[MOMENT_TEXT_SIZE], until[MOMENT_TEXT_SIZE];
-    moment_to_text(rivals->began, began);
+    char time[MOMENT_TEXT_SIZE];
+    if (rivals->count == 0) {
+        return;
+    }
+    (void)fprintf(stderr,
+                  "%s: two clusters have written to this backup, such as production and a staging "
+                  "copy. A restore needs one of these options:\n",
+                  program);
     for (uint32_t i = 0; i < rivals->count; i++) {
         const struct rival *rival = &rivals->items[i];
-        struct buf move = {0};
-        put_move(&move, series, rival->epoch, UINT64_MAX);
-        moment_to_text(rival->until, until);
-        (void)fprintf(
-            stderr,
-            "%s: warning: two clusters have written to this backup. Epoch %" PRIu64
-            " began at %s, but the older epoch %" PRIu64 " has writes until %s.\n"
-            "A restore of epoch %" PRIu64 " loses these writes, with about %" PRIu64
-            " event%s. If the newer epoch is only a copy, such as a staging cluster, move its "
-            "files away, and then restore the older one:\n  %.*s\n",
-            program, rivals->epoch, began, rival->epoch, until, rivals->epoch, rival->events,
-            rival->events == 1 ? "" : "s", BYTES_FORMAT(move));
-        buf_free(&move);
+        moment_to_text(rival->until, time);
+        (void)fprintf(stderr,
+                      "  --epoch %" PRIu64 "  an older history, which continued until %s, with "
+                      "about %" PRIu64 " event%s after the newer one began\n",
+                      rival->epoch, time, rival->events, rival->events == 1 ? "" : "s");
     }
+    moment_to_text(rivals->began, time);
+    (void)fprintf(stderr,
+                  "  --epoch %" PRIu64 "  the newer history, from a restore or a recovery, whose "
+                  "backup began at %s\n",
+                  rivals->epoch, time);
 }

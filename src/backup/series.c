@@ -63,6 +63,31 @@ series_drop_state(struct series *series, uint32_t at, const char *why)
     memmove(state, state + 1, (series->states_count - at) * sizeof *state);
 }
 
+void
+series_hide_later_epochs(struct series *series, uint64_t epoch)
+{
+    while (series->states_count > 0 &&
+           series->states[series->states_count - 1].manifest.epoch > epoch) {
+        manifest_free(&series->states[--series->states_count].manifest);
+    }
+    while (series->segments_count > 0 &&
+           series->segments[series->segments_count - 1].epoch > epoch) {
+        int fd = series->segments[--series->segments_count].fd;
+        if (fd >= 0) {
+            (void)close(fd);
+        }
+    }
+    for (uint32_t i = series->damaged_count; i-- > 0;) {
+        if (series->damaged[i].epoch > epoch) {
+            series->damaged[i] = series->damaged[--series->damaged_count];
+        }
+    }
+    if (series->epoch > epoch) {
+        series->epoch = series->index = 0;
+        series->time = 0;
+    }
+}
+
 /* Adds the file to `states` if it is a saved state. Of a segment, only checks the cluster. */
 static bool
 add_state(struct series *series, const char *name, struct buf *states, char *why_out)

@@ -29,7 +29,8 @@ struct arguments {
     bool standby, no_start;        /* join */
     bool look, drill;              /* recover */
     struct restore_until until;    /* recover, restore */
-    bool paused, closed;           /* recover, restore */
+    bool open, closed, paused;     /* recover, restore; --closed only states the default */
+    uint32_t epoch;                /* restore */
     const char *successors;        /* restore */
     const char *digest;            /* restore */
     bool drop_tokens, skip_report; /* restore */

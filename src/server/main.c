@@ -268,8 +268,8 @@ run_recover(int count, char **values)
         .until = arguments.until.index,
         .look = arguments.look,
         .drill = arguments.drill,
-        .paused = arguments.paused || arguments.closed,
-        .closed = arguments.closed,
+        .paused = arguments.paused || !arguments.open,
+        .closed = !arguments.open,
     };
     log_set_level(LOG_WARN);
     if (!recover_member(&options, why)) {
@@ -309,7 +309,12 @@ run_restore(int count, char **values)
     const char *directory = arguments.config.node.directory;
     if (directory == NULL || arguments.from == NULL || !arguments.has_id ||
         arguments.identity.members_count == 0) {
-        arguments_reject("restore needs --from, --data, --id and --member for each member", NULL);
+        arguments_reject("restore needs --from, --data, --id and --member", NULL);
+    }
+    if (arguments.identity.members_count > 1 && !arguments.open) {
+        arguments_reject("restore creates one member: name only this one with --member, and add "
+                         "the others with `quorderd join`. For a test cluster, add --open",
+                         NULL);
     }
     if (arguments.setting != NULL) {
         arguments_reject(
@@ -322,7 +327,8 @@ run_restore(int count, char **values)
     restore.memory_bytes = arguments.config.node.memory_bytes;
     restore.drop_tokens = arguments.drop_tokens;
     restore.paused = arguments.paused;
-    restore.closed = arguments.closed;
+    restore.closed = !arguments.open;
+    restore.epoch = arguments.epoch;
     restore.successors = arguments.successors;
     bool differs = false;
     restore.digest = arguments.digest;
@@ -335,8 +341,8 @@ run_restore(int count, char **values)
     if (arguments.replace && !replace_begin(&replacement, directory, why)) {
         exit_with_reason(FATAL_DIRECTORY, why);
     }
-    bool replays = !arguments.skip_report && (arguments.closed || arguments.has_until);
-    restore.replayer = replays ? replayer_open(arguments.successors) : NULL;
+    bool replays = !arguments.skip_report && (restore.closed || arguments.has_until);
+    restore.replayer = replays ? replayer_open(arguments.successors, arguments.epoch) : NULL;
     bool is_restored = restore_member(&restore, why);
     replayer_close(restore.replayer);
     if (!is_restored) {

@@ -72,8 +72,10 @@ class BackupTest(harness.Test):
         return [one for row in json.loads(done.stdout) for one in row.get("ranges", [])]
 
     def restore(self, directory, *words):
+        """Adds --open, unless `words` has --closed."""
         data = self.place / "restored"
         shutil.rmtree(data, ignore_errors=True)
+        words = words if "--closed" in words else ("--open", *words)
         return harness.run([harness.SERVER, "restore", "--from", directory, "--data", data, "--id", "1",
                             f"--member=1={self.cluster.address(1)}", *map(str, words)],
                            capture_output=True, text=True, timeout=harness.HANG, check=False)

@@ -245,7 +245,7 @@ class Test(harness.Test):
         harness.run([QUORDERCTL, "-e", self.cluster.address(1), "backup", "create", backup], check=True,
                     capture_output=True)
         self.cluster.stop()
-        harness.run([QUORDERD, "restore", "--from", backup, "--data", data, "--id", "1",
+        harness.run([QUORDERD, "restore", "--open", "--from", backup, "--data", data, "--id", "1",
                      f"--member=1={self.cluster.address(1)}"], check=True, capture_output=True)
         self.cluster.data(1).rename(self.cluster.directory / "original")
         data.rename(self.cluster.data(1))

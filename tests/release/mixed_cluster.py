@@ -87,7 +87,7 @@ class MixedCluster:
         backup, member = self.directory / f"{source}.tar", 3 + source
         self.ctl("backup", "create", backup, "--consistency", "local", "--node", self.address(source))
         self.ctl("backup", "verify", backup, build=build)
-        run(*self.quorderd(build, member, "restore", "--from", backup, "--id", 1,
+        run(*self.quorderd(build, member, "restore", "--open", "--from", backup, "--id", 1,
                            "--member", f"1={self.address(member)}"))
         self.start(member, build)
         self.ctl("order", "get", "o-1-0", members=[member])

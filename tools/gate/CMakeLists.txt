@@ -34,7 +34,8 @@ add_library(qo_gate STATIC
     feed/addresses.c feed/filters.c feed/follow.c feed/index.c feed/match.c feed/removal.c feed/search.c
     feed/source.c feed/outlet.c feed/pulse.c feed/sse.c feed/stream.c feed/streams.c feed/websocket.c
     feed/window.c
-    http/allowance.c http/etags.c http/exchange.c http/headers.c http/named.c http/openapi.c http/origins.c
+    http/allowance.c http/etags.c http/exchange.c http/headers.c http/hosts.c http/named.c http/openapi.c
+    http/origins.c
     http/outgoing.c http/params.c http/pool.c
     http/problems.c http/proxies.c http/rates.c http/route.c
     http/budget.c http/footprint.c http/framing.c http/server.c http/target.c http/unsent.c http/url.c

@@ -9,7 +9,6 @@
 #include "callers.h"
 #include "common/assert.h"
 #include "common/clock.h"
-#include "http/origins.h"
 #include "tools/json.h"
 #include "tools/pending.h"
 #include "tools/results.h"
@@ -228,14 +227,16 @@ sample_anonymously(struct cluster *cluster)
     enum qo_code code = collect_sample(cluster, cluster->gate->client);
     if (code == QO_CODE_OK || code == QO_CODE_UNAUTHORIZED) {
         atomic_store(&cluster->gate->access_on, code == QO_CODE_UNAUTHORIZED);
+        atomic_store(&cluster->gate->is_access_known, true);
     }
     if (code == QO_CODE_OK && !cluster->warned && !cluster->gate->for_owners &&
-        origin_trusts_any_name(cluster->gate)) {
+        !cluster->gate->checks_hosts) {
         cluster->warned = true;
         fprintf(stderr,
                 "quorder-gate: warning: the cluster has no access control, so everyone who can "
-                "reach %s can read and change orders, and so can the web sites that they visit "
-                "(DNS rebinding); run `quorderctl access on`, or listen on 127.0.0.1\n",
+                "reach %s can read and change orders; run `quorderctl access on`, or listen on "
+                "127.0.0.1. To keep out at least the web sites that they visit, list the gateway's "
+                "names with --allow-host\n",
                 cluster->gate->listen);
     }
 }

@@ -47,8 +47,12 @@ struct gate {
     const char *listen; /* host:port, as given. */
     const char *origins[GATE_ORIGINS_MAX];
     uint32_t origins_count;
+    const char *hosts[GATE_ORIGINS_MAX]; /* --allow-host */
+    uint32_t hosts_count;
+    bool checks_hosts; /* See http/hosts.h. */
     char own_origin[QO_ADDRESS_MAX + 9];
-    _Atomic bool access_on; /* The cluster had access control when a node last answered. */
+    _Atomic bool access_on;       /* The cluster had access control when a node last answered. */
+    _Atomic bool is_access_known; /* A node has answered. */
     const char *cert_file, *key_file; /* Both are NULL for plain HTTP. */
     bool for_owners;                  /* --owners: see owners/routes.h. */
     json_t *public_kinds;             /* --public-resources, as the keys of an object; or NULL. */

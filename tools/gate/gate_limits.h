@@ -88,7 +88,7 @@
 #define GATE_FULL_LOG_S 60           /* Between two lines that report one of these limits. */
 #define GATE_ACCEPTS_MAX 10u         /* Connections that a loop accepts in one turn. */
 #define GATE_CHAIN_MAX 16u           /* Certificates in --cert-file. */
-#define GATE_ORIGINS_MAX 32u         /* Values of --allow-origin. */
+#define GATE_ORIGINS_MAX 32u         /* Values of --allow-origin, and of --allow-host. */
 #define GATE_PROXIES_MAX 64u         /* Values of --trusted-proxy. */
 #define GATE_ETAGS_MAX 16u           /* Versions in one If-Match or If-None-Match. */
 /* The highest value of --requests-per-second and of --requests-per-minute. */

@@ -8,11 +8,11 @@
 #include <unistd.h>
 
 #include "backup/ranges.h"
-#include "backup/rivals.h"
 #include "backup/successor.h"
 #include "common/directory.h"
 #include "common/progress.h"
 #include "extract.h"
+#include "history.h"
 #include "lost/ancestry.h"
 #include "lost/losses.h"
 #include "lost/point.h"
@@ -375,20 +375,6 @@ find_next_epoch(const struct series *own, const struct successors *successors, u
     return next;
 }
 
-/* A later epoch may be a staging copy's, whose restrictions do not belong in the report. */
-static void
-check_rivals(struct replay *replay, uint64_t epoch)
-{
-    struct rivals rivals;
-    if (replay->omitted != NULL) {
-        return;
-    }
-    rivals_find(replay->series, epoch, &rivals);
-    report_add_later_rivals(replay->report, &rivals, replay->series,
-                            store_applied(replay->restored)->epoch);
-    rivals_free(&rivals);
-}
-
 /* Goes by epoch and not by directory, because a cluster can return to an earlier id. */
 static void
 replay_directories(struct replay *replay, struct series *own)
@@ -404,10 +390,10 @@ replay_directories(struct replay *replay, struct series *own)
          (epoch = find_next_epoch(own, &successors, done)) != 0; done = epoch) {
         for (size_t i = 0; i <= successors.count; i++) {
             struct series *series = i < successors.count ? &successors.items[i] : own;
-            if (series_next_epoch(series, done) == epoch) {
+            if (series_next_epoch(series, done) == epoch &&
+                !history_excludes(series, replay->job->epoch, epoch)) {
                 use_series(replay, series);
                 replay_epoch(replay, epoch);
-                check_rivals(replay, epoch);
             }
         }
     }

@@ -34,6 +34,7 @@ struct replay_job {
     char scratch[QO_PATH_MAX + 32]; /* A store directory with a copy of the restored state. */
     struct store_options options;   /* Except `directory`. */
     const char *successors; /* Set before the fork, so that all processes have the string. */
+    uint32_t epoch;         /* The value of --epoch, or 0. */
     uint64_t cache_bytes;
     bool inherits; /* Also reads the erasures that earlier restores have lost (lost/ancestry.h). */
     uint32_t attempt; /* Counted from 0. */

@@ -71,7 +71,7 @@ supervise(struct replayer *replayer)
 }
 
 struct replayer *
-replayer_open(const char *successors)
+replayer_open(const char *successors, uint32_t epoch)
 {
     struct replayer *replayer =
         mmap(NULL, sizeof *replayer, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -79,6 +79,7 @@ replayer_open(const char *successors)
         return NULL;
     }
     replayer->job.successors = successors;
+    replayer->job.epoch = epoch;
     (void)fflush(NULL);
     (void)signal(SIGCHLD, SIG_DFL); /* If it were ignored, waitpid() would return no status. */
     pid_t child = sem_init(&replayer->start, 1, 0) == 0 ? fork_dependent() : -1;

@@ -14,9 +14,9 @@
 
 struct replayer;
 
-/* Must be called while the process has one thread. Returns NULL if it cannot fork. `successors` is
- * the value of --successor, or NULL. */
-struct replayer *replayer_open(const char *successors);
+/* Must be called while the process has one thread. Returns NULL if it cannot fork. The arguments
+ * are the values of --successor and --epoch, or NULL and 0. */
+struct replayer *replayer_open(const char *successors, uint32_t epoch);
 /* `replayer` may be NULL. */
 void replayer_close(struct replayer *replayer);
 

@@ -16,6 +16,7 @@
 #include "common/level.h"
 #include "common/moment.h"
 #include "extract.h"
+#include "history.h"
 #include "lost/ancestry.h"
 #include "lost/report.h"
 #include "lost/summary.h"
@@ -54,10 +55,9 @@ struct restore {
     bool is_probe;                   /* The restore only finds `writer`, and leaves no files. */
     uint64_t writer;                 /* The epoch that wrote the event or entry of --until. */
     struct next_steps next_steps;
-    uint64_t closure;     /* Its id, or 0 without --closed. */
-    bool has_ancestry;    /* Set only with --closed. */
-    struct rivals rivals; /* Of the restored epoch. */
-    json_t *report;       /* May be NULL without --closed. */
+    uint64_t closure;  /* Its id, or 0 with --open. */
+    bool has_ancestry; /* Never set with --open. */
+    json_t *report;    /* May be NULL with --open. */
     /* The paths of the omitted full backups that the restore needs, one in each line. If there are
      * any, it fails. */
     struct buf omitted;
@@ -142,9 +142,10 @@ make_report(struct restore *restore)
             ancestry_add_unknown(restore->report, "the earlier epochs were not read");
         }
     }
-    rivals_free(&restore->rivals);
-    rivals_find(&restore->series, restore->point.epoch, &restore->rivals);
-    report_add_rivals(restore->report, &restore->rivals);
+    struct rivals rivals;
+    rivals_find(&restore->series, restore->point.epoch, &rivals);
+    report_add_rivals(restore->report, &rivals);
+    rivals_free(&rivals);
 }
 
 static bool
@@ -333,6 +334,10 @@ open_backup(struct restore *restore)
             return false;
         }
         restore->is_directory = true;
+        if (options->epoch != 0 &&
+            !history_select(&restore->series, options->epoch, restore->why)) {
+            return false;
+        }
         if (restore->until.seq == 0 && restore->until.time == 0 && restore->until.index == 0) {
             restore->until.index = together_read(options->from, &options->identity);
             restore->continues = restore->until.index > 0;
@@ -500,7 +505,7 @@ restore_into(struct restore *restore)
     return restored && save_report(restore);
 }
 
-/* The report of --closed covers only the history after the restored state. So a number must select
+/* The report covers only the history after the restored state. So a number must select
  * the epoch that wrote it, and is rejected if several did. Only executing the log shows which
  * events an epoch has. */
 static bool
@@ -546,13 +551,19 @@ select_writer(struct restore *restore)
     return restore->omitted.size == 0;
 }
 
+/* Checks that the options identify one history, in this directory and in those next to it. */
 static bool
-check_successors(struct restore *restore)
+check_history(struct restore *restore)
 {
     const struct restore_options *options = restore->options;
     if (!restore->is_directory) {
-        return options->successors == NULL ||
-               fail_restore(restore, "--successor needs a directory as --from");
+        return (options->successors == NULL && options->epoch == 0) ||
+               fail_restore(restore, "--successor and --epoch need a directory as --from");
+    }
+    bool reads_later_epochs = options->closed && options->replayer != NULL;
+    if (options->epoch == 0 && !history_check_single(&restore->series, restore->manifest.epoch,
+                                                     reads_later_epochs, restore->why)) {
+        return false;
     }
     return !options->closed || successors_check_choice(&restore->series, restore->manifest.epoch,
                                                        options->successors, restore->why);
@@ -565,7 +576,7 @@ try_full_backups(struct restore *restore)
         !select_writer(restore)) {
         return false;
     }
-    while (open_archive(restore) && complete_identity(restore) && check_successors(restore)) {
+    while (open_archive(restore) && complete_identity(restore) && check_history(restore)) {
         restore->point = (struct applied_point){0};
         if (restore_into(restore)) {
             return true;
@@ -618,11 +629,7 @@ restore_member(const struct restore_options *options, char *why_out)
         summary_print(restore.report, options->closed);
         next_steps_print(&restore.next_steps, restore.report, options->directory,
                          options->identity.members_count);
-        (void)fflush(stdout); /* The warning comes last. */
-        rivals_warn(&restore.rivals, &restore.series, "quorderd");
-        summary_warn_of_later_epochs(restore.report);
     }
-    rivals_free(&restore.rivals);
     buf_free(&restore.omitted);
     json_decref(restore.report);
     next_steps_free(&restore.next_steps);

@@ -10,6 +10,7 @@
 struct restore_options {
     const char *from; /* An archive (backup/archive.h), or a directory (backup/series.h). */
     struct restore_until until;
+    uint32_t epoch;            /* The value of --epoch, or 0. */
     bool drop_tokens;          /* Removes the tokens of all principals. */
     bool paused;               /* Pauses all timeouts. */
     bool closed;               /* See store/closure.h. */

@@ -101,25 +101,6 @@ report_add_rivals(json_t *report, const struct rivals *rivals)
     }
 }
 
-void
-report_add_later_rivals(json_t *report, const struct rivals *rivals, const struct series *series,
-                        uint64_t restored_epoch)
-{
-    const struct rival *rival = rivals->count > 0 ? &rivals->items[rivals->count - 1] : NULL;
-    struct buf move = {0};
-    if (rival == NULL || rival->epoch < restored_epoch) {
-        return;
-    }
-    rivals_put_move(&move, series, rivals->epoch);
-    /* `events` already counts the rival's events. The path may not be UTF-8. */
-    report_add(report, "overlaps",
-               json_pack("{s:I, s:o, s:o, s:i, s:I, s:o?}", "epoch", (json_int_t)rival->epoch,
-                         "from", report_time(rivals->began), "until", report_time(rival->until),
-                         "events", 0, "later_epoch", (json_int_t)rivals->epoch, "command",
-                         json_stringn((const char *)move.data, move.size)));
-    buf_free(&move);
-}
-
 static bool
 save_file(const char *directory, const char *name, const char *text)
 {

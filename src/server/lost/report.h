@@ -16,7 +16,6 @@
 #include "common/bytes.h"
 
 struct rivals;
-struct series;
 
 #define REPORT_FILE "lost.json"
 
@@ -37,9 +36,6 @@ void report_add(json_t *report, const char *key, json_t *item);
 void report_add_unread(json_t *report, int64_t from, int64_t to, const char *why);
 /* `report` may be NULL. */
 void report_add_rivals(json_t *report, const struct rivals *rivals);
-/* Adds the rivals of a later epoch, except those before the restored epoch. */
-void report_add_later_rivals(json_t *report, const struct rivals *rivals,
-                             const struct series *series, uint64_t restored_epoch);
 
 /* Durably writes the report and its definitions into a node directory. On failure, returns false
  * and sets errno. */

@@ -106,30 +106,7 @@ summary_print(const json_t *report, bool is_closed)
     summary_print_unknown(report);
     if (print_restrictions(report) > 0 && !is_closed) {
         (void)printf("NOTHING REAPPLIES THEM. To keep them, delete the new directory, and restore "
-                     "one member with --closed.\n");
-    }
-}
-
-void
-summary_warn_of_later_epochs(const json_t *report)
-{
-    const json_t *overlaps = json_object_get(report, "overlaps");
-    for (size_t i = 0; i < json_array_size(overlaps); i++) {
-        const json_t *item = json_array_get(overlaps, i);
-        const char *command = json_string_value(json_object_get(item, "command"));
-        json_int_t later = json_integer_value(json_object_get(item, "later_epoch"));
-        if (later != 0) {
-            (void)fprintf(
-                stderr,
-                "quorderd: warning: two clusters have written to this backup. Epoch %lld "
-                "began at %s, but the older epoch %lld has writes until %s.\n"
-                "The report includes the erasures and revocations of epoch %lld. If that "
-                "epoch is only a copy, such as a staging cluster, do not apply them. Move "
-                "its files away, and restore again:\n  %s\n",
-                later, text_of(item, "from"), json_integer_value(json_object_get(item, "epoch")),
-                text_of(item, "until"), later,
-                command != NULL ? command : "see `quorderctl backup verify`");
-        }
+                     "one member without --open.\n");
     }
 }
 
@@ -141,9 +118,11 @@ summary_print_opening(const char *directory)
                      "run `quorderctl cluster open` with that cluster's " REPORT_FILE ".\n");
         return;
     }
-    (void)printf("The cluster is closed: it serves no client yet. Leave a test node closed. "
-                 "Otherwise let the other members join, and then run\n"
-                 "  quorderctl cluster open %s/" REPORT_FILE "\n"
-                 "If the members have a secret, add --secret-file. --dry-run shows the plan.\n",
-                 directory);
+    (void)printf(
+        "The cluster is closed, because it may have revoked tokens and erased data. It "
+        "serves no client yet.\nLeave a test node closed. Otherwise start this member, let "
+        "any others join, and then run\n"
+        "  quorderctl cluster open %s/" REPORT_FILE "\n"
+        "If the members have a secret, add --secret-file. --dry-run shows the plan.\n",
+        directory);
 }

@@ -10,7 +10,5 @@ void summary_print(const json_t *report, bool is_closed);
 void summary_print_opening(const char *directory);
 /* Prints a warning if the erasures that an earlier restore has lost are not all known. */
 void summary_print_unknown(const json_t *report);
-/* Prints a warning to standard error for each later epoch that may be another cluster's. */
-void summary_warn_of_later_epochs(const json_t *report);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * closed: decides which requests a cluster serves between `--closed` and cluster.open.
+ * closed: decides which requests a cluster serves after a restore or a recovery, until
+ * cluster.open.
  *
  * Its state may have revoked tokens and erased values, so it trusts only the cluster's secret. Each
  * node that a request reaches checks it, because a new member forwards requests before it has the

@@ -26,7 +26,7 @@ def back_up(cluster: Cluster, backup: pathlib.Path) -> float:
 def restore(cluster: Cluster, backup: pathlib.Path, *options: object) -> float:
     """Returns the seconds of a restore, and deletes the backup and the restored directory."""
     restored = cluster.data / "restored"
-    seconds = timed(cluster, SERVER, "restore", "--from", backup, "--data", restored, "--id", 1,
+    seconds = timed(cluster, SERVER, "restore", "--open", "--from", backup, "--data", restored, "--id", 1,
                     "--member", f"1={SPARE_ADDRESS}", *options)
     backup.unlink()
     shutil.rmtree(restored)

@@ -169,7 +169,7 @@ def recover(world, rng):
                               >= last_position(verify_backup(site)), "that the backup is not ahead")
         site.voters, site.standbys = [survivor, *new_hosts[:-1]], new_hosts[-1:]
         site.cluster = f"orders-eu-{world.shop.losses + 2}"
-        survivor.run(site.manual.block(RECOVER, "--closed",
+        survivor.run(site.manual.block(RECOVER, "--cluster orders-eu-2",
                                        {"orders-eu-2": site.cluster, "10.0.0.1": survivor.ip}))
         for service in site.clients:
             site.configure(service)
@@ -191,7 +191,7 @@ def restore(world, _):
             host.run(site.manual.block(RESTORE, "systemctl stop"))
         moment = datetime.datetime.fromtimestamp(last.at / 1e6, datetime.UTC)
         site.vault.run(site.manual.block(RESTORE, "quorderd restore", {
-            "--closed": f"--until {moment:%Y-%m-%dT%H:%M:%S.%fZ} --closed", "10.0.0.1": first.ip,
+            "--replace": f"--until {moment:%Y-%m-%dT%H:%M:%S.%fZ} --replace", "10.0.0.1": first.ip,
             "orders-eu": site.cluster}))
         first.run(site.manual.block(RESTORE, "tar -cz", {  # These hosts have no SSH.
             "ssh root@10.0.0.4 ": "", "ssh root@10.0.0.1": "eval",

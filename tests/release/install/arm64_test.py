@@ -213,7 +213,7 @@ class MixedCluster(harness.Test):
         run(creator, "quorderctl", "backup", "create", backup, "--consistency", "local",
             "--node", self.cluster.address(source), "--timeout", "120s")
         run(restorer, "quorderctl", "backup", "verify", backup)
-        run(restorer, "quorderd", "restore", "--from", backup, "--data", data, "--id", 1,
+        run(restorer, "quorderd", "restore", "--open", "--from", backup, "--data", data, "--id", 1,
             "--member", f"1={address}")
         node = harness.Process([build_of(restorer) / "src/server/quorderd", "--data", data],
                                log=data.with_suffix(".log"), server=True)

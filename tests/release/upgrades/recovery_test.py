@@ -20,7 +20,7 @@ class OldMembers(updates.Updates):
     def test_stop_for_good(self):
         self.cluster.digests()
         self.cluster.kill(3)
-        recover = [harness.SERVER, "recover", "--data", self.cluster.data(3), "--cluster", "new"]
+        recover = [harness.SERVER, "recover", "--open", "--data", self.cluster.data(3), "--cluster", "new"]
         self.assertIn(b"a recovery is a drill", harness.output([*recover, "--look"]))
         self.cluster.suspend([1, 2])
         harness.output(recover)

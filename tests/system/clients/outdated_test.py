@@ -29,7 +29,7 @@ class Outdated:
             client.call("order.create", id="old", machine="toggle")
         self.cluster.digests()
         self.cluster.kill_at_once(self.cluster.all())
-        harness.run([SERVER, "recover", "--data", self.cluster.data(1)], check=True,
+        harness.run([SERVER, "recover", "--open", "--data", self.cluster.data(1)], check=True,
                     capture_output=True, timeout=harness.HANG)
         # Without this file the old members continue, as if they could not reach the survivor.
         (self.cluster.data(1) / "formers").unlink()

@@ -518,7 +518,7 @@ class Outages:
     def restore(self):
         directory = self.cluster.directory
         self.cluster.stop()
-        harness.run([harness.SERVER, "restore", "--from", directory / "backup.tar", "--data",
+        harness.run([harness.SERVER, "restore", "--open", "--from", directory / "backup.tar", "--data",
                      directory / "restored", "--id", "1", f"--member=1={self.cluster.address(1)}"],
                     check=True, capture_output=True)
         self.cluster.data(1).rename(directory / "original")

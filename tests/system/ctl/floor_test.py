@@ -15,8 +15,9 @@ class BelowTheFloor(harness.Test):
             archive.extractall(folder, filter="data")
         cluster.stop()
         cluster.data(1).rename(folder / "original")
-        harness.run([harness.SERVER, "restore", "--from", folder / "followed", "--data", cluster.data(1),
-                     "--id", "1", *(f"--member={n}={cluster.address(n)}" for n in (1, 2, 3))],
+        harness.run([harness.SERVER, "restore", "--open", "--from", folder / "followed",
+                     "--data", cluster.data(1), "--id", "1",
+                     *(f"--member={n}={cluster.address(n)}" for n in (1, 2, 3))],
                     check=True, capture_output=True)
         cluster.run_joined(1)
         harness.eventually(lambda: self.ctl("cluster", "status", status=None).returncode == 0,

@@ -79,7 +79,8 @@ class Outage(harness.Test):
 
     def test_recovery(self):
         self.kill_node_during_job("lost")
-        harness.run([SERVER, "recover", "--data", self.cluster.data(1)], check=True, capture_output=True)
+        harness.run([SERVER, "recover", "--open", "--data", self.cluster.data(1)], check=True,
+                    capture_output=True)
         self.cluster.restart(1)
         self.wait_for("lost-consumer.out", "quorderctl consumer start lost")
         self.ctl("consumer", "start", "lost")

@@ -85,7 +85,7 @@ class Repairing(harness.Test):
         secret.write_text(SECRET)
         self.ctl("backup", "create", folder / "backup.tar", "--timeout=1m", token=self.admin)
         harness.output([harness.SERVER, "restore", "--from", folder / "backup.tar", "--data", folder / "node",
-                        "--closed", "--cluster=rehearsal", "--id=1", f"--member=1={address}"],
+                        "--cluster=rehearsal", "--id=1", f"--member=1={address}"],
                        stderr=subprocess.STDOUT)
         self.test_node = harness.Process([harness.SERVER, "--listen", address, "--data", folder / "node",
                                           "--secret-file", secret, *flags], log=folder / "log", server=True)

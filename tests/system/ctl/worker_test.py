@@ -476,8 +476,9 @@ class Leases(harness.Test):
         self.end_program()
         self.worker.send_signal(signal.SIGSTOP)
         self.cluster.data(1).rename(folder / "original")
-        harness.run([SERVER, "restore", "--from", folder / "backup.tar", "--data", self.cluster.data(1),
-                     "--id", "1", f"--member=1={self.cluster.address(1)}"], check=True, capture_output=True)
+        harness.run([SERVER, "restore", "--open", "--from", folder / "backup.tar",
+                     "--data", self.cluster.data(1), "--id", "1", f"--member=1={self.cluster.address(1)}"],
+                    check=True, capture_output=True)
         self.cluster.start()
         self.send("take")
         self.worker.send_signal(signal.SIGCONT)

@@ -171,7 +171,7 @@ class Restore(shop.Shop):
     def restore_and_reconcile(self):
         subscriptions = self.listed("subscription")  # These and the invoices stand for the shop's logs.
         invoices = list(self.listed("invoice").values())
-        self.restore("--closed")
+        self.restore()
         self.import_rows("subscription", self.imported, token=None)
         for order in sorted(self.changed):
             self.correct_subscription(subscriptions[order], invoices)

@@ -95,7 +95,7 @@ def unknown_options(span):
             return options - options_of(" ".join(words[:count]))
     if (ROOT / words[0]).is_file():
         return options - set(OPTION.findall(read(words[0], "tests/support/*.sh")))
-    # A fragment such as `restore --closed` may belong to any of our programs.
+    # A fragment such as `restore --until` may belong to any of our programs.
     if words[0].startswith("-") or f"quorderd {words[0]}" in helps()["quorderd"]:
         return options - options_of(None)
     return set()

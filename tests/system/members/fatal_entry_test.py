@@ -49,8 +49,8 @@ class OneNode(harness.Test):
         return self.cluster.spawn(1, [program, "--data", self.data, *flags])
 
     def recover(self, *words, status=0, program=harness.SERVER, **options):
-        done = harness.run([program, "recover", "--data", self.data, *words], capture_output=True, text=True,
-                           timeout=harness.HANG, **options)
+        done = harness.run([program, "recover", "--open", "--data", self.data, *words], capture_output=True,
+                           text=True, timeout=harness.HANG, **options)
         self.assertIn(status, (None, done.returncode), done.stderr)
         return done
 

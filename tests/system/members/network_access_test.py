@@ -106,7 +106,7 @@ class Secured(NetworkHost):
         node = self.start(1, *self.secret)
         self.wait_until_ready(1)
         self.stop(node)
-        self.quorderd("recover", "--data", self.data(1), "--closed")
+        self.quorderd("recover", "--data", self.data(1))
         self.start(1, *self.secret)
         self.wait_until_ready(1)
         self.ctl(1, "cluster", "status", status=UNAUTHORIZED)

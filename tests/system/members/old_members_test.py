@@ -50,7 +50,7 @@ class Returns(Region):
         self.join(4, through=1)  # The survivor does not learn of this member.
         self.cluster.kill_at_once([1, 2, 4])
         for name in "second", "third":
-            self.assertIn(f"QUORDER_CLUSTER={name}", self.quorderd(3, "recover", "--cluster", name))
+            self.assertIn(f"QUORDER_CLUSTER={name}", self.quorderd(3, "recover", "--open", "--cluster", name))
             self.start(3)
             self.create(3, name)
             self.cluster.kill(3)
@@ -65,7 +65,7 @@ class Returns(Region):
         for n in 1, 2, 4:
             self.assert_stops(n)
         self.assertIn("--cluster NEW", self.quorderd(1, "recover", status=11))
-        self.quorderd(1, "recover", "--cluster", "salvage")
+        self.quorderd(1, "recover", "--open", "--cluster", "salvage")
         self.start(1)
         self.assertTrue(self.create(1, "lost")["replayed"])
 
@@ -76,7 +76,7 @@ class Mistaken(Region):
         other.touch(mode=0o600)
         other.write_text("the secret of another cluster")
         self.cluster.kill_at_once([1, 2, 3])
-        self.quorderd(3, "recover")
+        self.quorderd(3, "recover", "--open")
         for n in 1, 2:
             self.start(n)
         self.assertIn("ALREADY RECOVERED", self.quorderd(3, "recover", "--look"))
@@ -95,7 +95,7 @@ class Mistaken(Region):
         self.cluster.kill(3)  # The way forward, from no-majority.md.
         self.assertIn("only a copy to read", self.quorderd(1, "recover", "--look"))
         (self.cluster.data(1) / "removed").unlink()
-        self.assertIn("NEVER START", self.quorderd(1, "recover"))
+        self.assertIn("NEVER START", self.quorderd(1, "recover", "--open"))
         self.start(1)
         self.assertTrue(self.create(1, "secret_wrong")["replayed"])
 
@@ -114,9 +114,9 @@ class DrillOnStandby(Drills):
     def test_a_leader_makes_it_a_drill_for_good(self):
         self.join(4, through=1)
         self.cluster.kill(4)
-        self.assertIn("This is a drill", self.quorderd(4, "recover", "--cluster", "drill"))
+        self.assertIn("This is a drill", self.quorderd(4, "recover", "--open", "--cluster", "drill"))
         self.cluster.kill_at_once([1, 2, 3])
-        self.assertIn("This is a drill", self.quorderd(4, "recover"))
+        self.assertIn("This is a drill", self.quorderd(4, "recover", "--open"))
         self.assert_harmless(4, [1, 2, 3])
 
 
@@ -125,10 +125,11 @@ class DeclaredDrill(Drills):
         old = self.cluster.call(3, "hello")["cluster_id"]
         self.cluster.kill_at_once([1, 2, 3])
         self.quorderd(3, "recover", "--drill", status=2)
-        self.assertIn("No member responds", self.quorderd(3, "recover", "--cluster", "drill"))
+        self.assertIn("No member responds", self.quorderd(3, "recover", "--open", "--cluster", "drill"))
         for _ in range(2):
             self.assertIn("other than", self.quorderd(3, "recover", "--drill", "--cluster", old, status=11))
-            self.assertIn("No member was asked", self.quorderd(3, "recover", "--drill", "--cluster", "drill"))
+            self.assertIn("No member was asked", self.quorderd(3, "recover", "--open", "--drill",
+                                                               "--cluster", "drill"))
         self.assert_harmless(3, [1, 2])
 
 
@@ -155,7 +156,7 @@ class Silent(Region):
         lost = list({1, 2, 3} - {survivor})
         self.cluster.suspend(lost)
         self.cluster.kill(survivor)
-        output = self.quorderd(survivor, "recover")
+        output = self.quorderd(survivor, "recover", "--open")
         self.cluster.kill_at_once(lost)
         self.assertIn("the members have no leader", output)
         self.assertIn("NEVER START", output)
@@ -181,7 +182,7 @@ class Copies(Region):
         self.ctl("backup", "create", backup)
         self.cluster.kill(3)
         shutil.copytree(self.cluster.data(3), self.cluster.data(4))
-        self.assertNotIn("join --from", self.quorderd(4, "recover"))
+        self.assertNotIn("join --from", self.quorderd(4, "recover", "--open"))
         port = self.cluster.address(3).split(":")[1]
         for words in (), ("--listen", f"127.1:{port}"), ("--listen", f"0.0.0.0:{port}"):
             self.assertIn("another --listen", self.quorderd(4, *self.secret, *words, status=11))
@@ -190,7 +191,7 @@ class Copies(Region):
 
         # The restored copy has the cluster id, secret, member id and address of member 3.
         members = [f"--member={n}={self.cluster.address(n)}" for n in (1, 2, 3)]
-        self.quorderd(5, "restore", "--from", backup, "--id", "3", *members)
+        self.quorderd(5, "restore", "--open", "--from", backup, "--id", "3", *members)
         self.start(5)
         for n in 1, 2:
             self.await_line(n, f" by=3 member={n} reason=birth ")
@@ -204,7 +205,7 @@ class TwoSurvivors(Region):
     def test_neither_stops_the_other(self):
         self.cluster.kill_at_once([1, 2, 3])
         for n in 2, 3:
-            self.quorderd(n, "recover", "--cluster", f"survivor-{n}")
+            self.quorderd(n, "recover", "--open", "--cluster", f"survivor-{n}")
         for n in 2, 3:
             self.start(n)
         self.quorderd(1, *self.secret, status=harness.REMOVED)

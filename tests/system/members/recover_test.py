@@ -18,7 +18,7 @@ class Survivor(harness.Test):
     machines = (harness.TOGGLE,)
 
     def recover(self, n, *words):
-        return harness.run([QUORDERD, "recover", "--data", self.cluster.data(n), *words],
+        return harness.run([QUORDERD, "recover", "--open", "--data", self.cluster.data(n), *words],
                            capture_output=True, text=True, timeout=harness.HANG, check=False)
 
 

@@ -39,7 +39,7 @@ events: {}
 def restore_with(options):
     """Returns the step that restores a member, with the options that the text around it names."""
     places, block = RESTORE_MEMBER
-    return places, block.replace("--closed", f"{options} --closed")
+    return places, block.replace("--replace", f"{options} --replace")
 
 
 class Disaster(Hosts):

@@ -131,6 +131,7 @@ class Programs(unittest.TestCase):
         for reader in "tail", "relay":  # They would report position_lost.
             self.programs[reader].kill()
         self.cluster.kill(2)
-        harness.run([SERVER, "recover", "--data", self.cluster.data(2)], check=True, capture_output=True)
+        harness.run([SERVER, "recover", "--open", "--data", self.cluster.data(2)], check=True,
+                    capture_output=True)
         self.cluster.run_joined(2)
         eventually(lambda: self.count_states() == 2, what="a backup by a child, from the new host")

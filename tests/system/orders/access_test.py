@@ -596,7 +596,7 @@ class Access(harness.Test):
         for number, (words, error) in enumerate((((), None), (("--drop-tokens",), 102)), 11):
             address = f"127.0.0.1:{self.cluster.base + number}"
             data = self.cluster.directory / f"restored-{number}"
-            done = harness.run([QUORDERD, "restore", "--from", backup, "--data", data, "--id", "1",
+            done = harness.run([QUORDERD, "restore", "--open", "--from", backup, "--data", data, "--id", "1",
                                 "--cluster", "again", f"--member=1={address}", *words], check=True,
                                capture_output=True, text=True, timeout=harness.HANG)
             self.assertIn(f"quorderd --data {data} --secret-file FILE\n", done.stdout)

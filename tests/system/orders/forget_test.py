@@ -485,7 +485,7 @@ class Restore(harness.Test):
         for _ in range(2):
             self.run_line("quorderctl order forgotten", self.cluster.address(1))
         quorderd = BUILD / "src" / "server" / "quorderd"
-        harness.run([quorderd, "restore", "--from", backup, "--data", data, "--id", "1",
+        harness.run([quorderd, "restore", "--open", "--from", backup, "--data", data, "--id", "1",
                      "--cluster", "again", f"--member=1={address}"],
                     check=True, capture_output=True, timeout=harness.HANG)
         node = self.enterContext(harness.Process([quorderd, "--data", data], stderr=subprocess.DEVNULL))

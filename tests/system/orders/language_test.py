@@ -261,7 +261,7 @@ class Restored(harness.Test):
         self.assertEqual(harness.ctl("backup", "create", backup, "-e", address, status=None).returncode, 0)
         self.cluster.kill(1)
         quorderd, data = BUILD / "src" / "server" / "quorderd", self.cluster.directory / "restored"
-        harness.run([quorderd, "restore", "--from", backup, "--data", data, "--id", "1",
+        harness.run([quorderd, "restore", "--open", "--from", backup, "--data", data, "--id", "1",
                      f"--member=1={address}"], capture_output=True, timeout=HANG, check=True)
         with harness.Process([quorderd, "--data", data], stderr=subprocess.DEVNULL) as node:
             try:

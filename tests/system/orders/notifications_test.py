@@ -514,7 +514,7 @@ class ThreeNodes(Base):
         self.cluster.digests()
 
         address, data = f"127.0.0.1:{self.cluster.base + 8}", self.cluster.directory / "restored"
-        harness.run([QUORDERD, "restore", "--from", backup, "--data", data, "--id", "1",
+        harness.run([QUORDERD, "restore", "--open", "--from", backup, "--data", data, "--id", "1",
                      "--cluster", "again", f"--member=1={address}"],
                     check=True, capture_output=True, timeout=HANG)
         with harness.Process([QUORDERD, "--data", data], stderr=subprocess.DEVNULL) as process:

@@ -193,7 +193,8 @@ class StartPaused(Sales):
         self.ctl("timeouts", "pause")
         self.ctl("timeouts", "resume")
         self.cluster.kill(1)
-        output = harness.output([harness.SERVER, "recover", "--data", self.cluster.data(1), "--paused"])
+        output = harness.output([harness.SERVER, "recover", "--open", "--data", self.cluster.data(1),
+                                 "--paused"])
         self.assertIn(b"timeouts resume", output)
         self.cluster.restart(1)
         self.assert_paused("overdue")

@@ -334,8 +334,8 @@ class Workload(Shop):
         """Restores the state after the event `seq` from a state and the log that follows it."""
         data, address = self.cluster.directory / "restored", f"127.0.0.1:{self.cluster.base + 11}"
         server = BUILD / "src/server/quorderd"
-        line = [server, "restore", "--from", self.cluster.directory / "backups", "--data", data, "--id", "1",
-                f"--member=1={address}", "--until", str(seq)]
+        line = [server, "restore", "--open", "--from", self.cluster.directory / "backups", "--data", data,
+                "--id", "1", f"--member=1={address}", "--until", str(seq)]
 
         def is_restored() -> bool:
             shutil.rmtree(data, ignore_errors=True)

@@ -21,7 +21,7 @@ class Reconciliation(History):
     def restore_and_reconcile(self, has_staff=True):
         sales = self.orders("purchase")  # These stand for the shop's logs.
         self.returns &= self.orders("remittance", state="REFUNDING").keys()
-        self.restore("--closed")
+        self.restore()
 
         for order, options in self.undone:
             self.undo(order, options, (0, 1), token=None)

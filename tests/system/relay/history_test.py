@@ -55,7 +55,7 @@ class Base(relay.Test):
 
     def recover(self):
         self.cluster.stop()
-        harness.run([relay.QUORDERD, "recover", "--data", self.cluster.data(1)], check=True,
+        harness.run([relay.QUORDERD, "recover", "--open", "--data", self.cluster.data(1)], check=True,
                     capture_output=True)
         self.cluster.start()
 

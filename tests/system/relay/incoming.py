@@ -36,8 +36,8 @@ class Restorable(relay.Test):
         directory = self.cluster.directory
         self.cluster.stop()
         self.cluster.data(1).rename(directory / f"original-{self.rng.random()}")
-        harness.run([relay.QUORDERD, "restore", "--from", directory / "backup.tar", "--id", "1", "--data",
-                     self.cluster.data(1), f"--member=1={self.cluster.address(1)}"], check=True,
+        harness.run([relay.QUORDERD, "restore", "--open", "--from", directory / "backup.tar", "--id", "1",
+                     "--data", self.cluster.data(1), f"--member=1={self.cluster.address(1)}"], check=True,
                     capture_output=True)
         self.cluster.start()
 

@@ -994,8 +994,8 @@ class Restoring(Base):
         options = ["--cluster", cluster_id] if cluster_id else []
         self.cluster.stop()
         shutil.rmtree(self.cluster.data(1))
-        harness.run([relay.QUORDERD, "restore", "--from", self.backup, "--data", self.cluster.data(1),
-                     "--id", "1", f"--member=1={self.cluster.address(1)}", *options],
+        harness.run([relay.QUORDERD, "restore", "--open", "--from", self.backup, "--id", "1",
+                     "--data", self.cluster.data(1), f"--member=1={self.cluster.address(1)}", *options],
                     check=True, capture_output=True)
         self.cluster.start()
         self.client.close()

@@ -99,8 +99,8 @@ class Restore(harness.Test):
         follow.terminate()
         follow.wait()
         restore = harness.Process(
-            [harness.SERVER, "restore", "--from", backup, "--data", directory / "restored", "--id", "1",
-             "--member", f"1={self.cluster.address(2)}", "--memory-bytes", str(BUDGET)],
+            [harness.SERVER, "restore", "--open", "--from", backup, "--data", directory / "restored",
+             "--id", "1", "--member", f"1={self.cluster.address(2)}", "--memory-bytes", str(BUDGET)],
             log=directory / "restore.log")
         _, status, usage = os.wait4(restore.pid, 0)
         print(f"the restore needed {usage.ru_maxrss >> 10} MiB")

@@ -58,7 +58,7 @@ class Downloading(Restoring):
     def begin_epoch(self, *words: object) -> None:
         epoch = self.call("hello")["epoch"]
         harness.eventually(lambda: time.time() > epoch + 1, what="the next second")
-        self.restore(*words)
+        self.restore("--open", *words)
 
     def download(self) -> set[str]:
         """Returns the names of the downloaded full backups."""
@@ -76,7 +76,7 @@ class Downloading(Restoring):
         data = self.cluster.directory / "restored"
         shutil.rmtree(data, ignore_errors=True)
         done = self.program(harness.SERVER, "restore", "--from", copy / self.backup.name, "--data", data,
-                            "--closed", "--id=1", "--member=1=127.0.0.1:1", *words)
+                            "--id=1", "--member=1=127.0.0.1:1", *words)
         if done.returncode != 0:
             self.assertIn("the download has omitted", done.stderr)
             self.assertEqual(list(data.glob("*")), [])
@@ -291,6 +291,13 @@ class SharedBucket(Downloading):
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stderr, json.loads(done.stdout)[-1]["overlaps"]
 
+    def refusal(self, *words: object) -> str:
+        data = self.cluster.directory / "refused"
+        done = self.program(harness.SERVER, "restore", "--from", self.backup, "--data", data, "--id=1",
+                            "--member=1=127.0.0.1:1", *words)
+        self.assertEqual((done.returncode, data.exists()), (11, False))
+        return done.stderr
+
     def swap_node(self, leaving: str, coming: str) -> None:
         self.cluster.kill(1)
         self.cluster.data(1).rename(self.cluster.directory / leaving)
@@ -309,7 +316,7 @@ class SharedBucket(Downloading):
         self.backup = shared
         return seq
 
-    def test_only_writes_after_the_first_backup_of_the_newer_epoch_cause_a_warning(self) -> None:
+    def test_only_writes_after_the_first_backup_of_the_newer_epoch_need_a_choice(self) -> None:
         self.upload("production-backup", "first")
         until = self.call("order.get", id="first")["created_at"]
         self.cluster.kill(1)
@@ -335,21 +342,19 @@ class SharedBucket(Downloading):
         self.download()
         warning, (overlap,) = self.verify()
         self.assertEqual(overlap["events"], 3)
-        self.assertIn("with about 3 events", warning)
-        self.check()
-        self.assertIn("with about 3 events", self.restore())
-        self.restore("--closed")
-        self.assertRegex(self.open().stdout, r"(?s)Warning: two clusters.*Lost events.*: about 3\.")
+        older, newer = re.findall(r"--epoch (\d+)", warning)
+        self.assertEqual(int(older), overlap["epoch"])
+        # A rewind restores the older epoch, but its report would read the newer one too.
+        for words in [], ["--open"], ["--until", until]:
+            self.assertRegex(self.refusal(*words), f"--epoch {older} .*about 3 events.*\n  --epoch {newer} ")
+        self.assertIn("no usable full backup of epoch 7", self.refusal("--epoch=7"))
 
-        # A rewind restores the older epoch, but its report reads the newer one too.
-        output = self.restore("--closed", "--until", until)
-        (move,) = re.findall(r"(?s)warning: two clusters.*?\n  (\(cd [^\n]*)", output)
-        plan = self.open("--dry-run", "--accept-loss").stdout
-        self.assertRegex(plan, f"(?s)Warning: two clusters.*{re.escape(move)}\n.*Lost events before")
-        self.assertEqual([item["id"] for item in self.read_report()["erasures"]], ["first"])
-        self.assertEqual(self.program("sh", "-c", move).returncode, 0)
-        self.assertNotIn("two clusters", self.restore("--closed", "--until", until))
-        self.assertEqual(self.read_report()["erasures"], [])
+        self.check("--epoch", newer)
+        self.restore("--epoch", newer)
+        self.assertRegex(self.open().stdout, r"(?s)Two clusters.*Lost events.*: about 3\.")
+        for epoch, erased in (newer, ["first"]), (older, []):
+            self.restore("--until", until, "--epoch", epoch)
+            self.assertEqual([item["id"] for item in self.read_report()["erasures"]], erased)
 
         # If the old cluster's time was only ahead, its files are older than the new backup.
         segments = {path: path.stat().st_mtime for path in self.partial.glob("*/*.log")}
@@ -359,30 +364,6 @@ class SharedBucket(Downloading):
         for path, modified in segments.items():
             os.utime(path, (0, modified))
 
-        self.assertEqual(self.program("sh", "-c", warning.splitlines()[-1]).returncode, 0)
-        (name,), _ = self.restore_copy(self.partial)
-        self.rclone("copy", "--include", name, "vault:", self.partial)
-        self.assertRegex(str(self.restore_copy(self.partial)[1]), f"up to event {seq} .*'unread': \\[\\]")
-        self.assertEqual(self.verify()[1], [])
-
-
-class NewClusterId(Downloading):
-    def test_the_directory_of_the_other_id_is_checked(self) -> None:
-        self.follow()
-        (first,) = self.backup.glob("*.tar")
-        until = self.call("order.create", id="branch", machine="parcel")["at"]
-        self.erase_an_order("lost")
-        old_newest, original = self.full_backup(), self.backup
-        self.finish_backup()
-        self.begin_epoch("--until", until, "--cluster=renamed")
-        self.backup = self.sealed / "renamed.lineage-1"
-        self.follow()
-        (renamed_first,) = self.backup.glob("*.tar")
-        self.erase_an_order("again")
-        newest = self.full_backup()
-        self.finish_backup()
-
-        self.assertEqual(self.download(), {old_newest, newest})
-        self.assertEqual(self.check(), [{first.name}])
-        self.backup = original
-        self.assertEqual(self.check("--successor=renamed"), [{renamed_first.name}])
+        self.check("--epoch", older)
+        self.assertRegex(str(self.restore_copy(self.sealed, "--epoch", older)[1]),
+                         f"up to event {seq} .*'unread': \\[\\]")

@@ -42,6 +42,13 @@ class Recorded(KeepTest):
         self.prune(leaves=1)
 
     def test_minutes_are_not_months(self) -> None:
+        for option, remedy in ("--keep", "such as 90d"), ("--full-every", "from 1d to 7d"):
+            self.assertIn(remedy, self.ctl("backup", "follow", self.backups, option, "3m", status=2).stderr)
+        self.assertEqual(self.record.read_text(), "14d\n")
+
+    def test_recorded_minutes_keep_working(self) -> None:
+        self.record.write_text("3m\n")
+        self.ctl("backup", "follow", self.backups, "--keep", "4m", status=2)
         for words in ["--keep", "3m"], []:
             self.assertEqual(self.prune(*words, leaves=1).count("--keep 3m is in minutes, not months"), 1)
 

@@ -106,7 +106,7 @@ class Reverted(RevertTest):
 
         self.cluster.kill(1)
         self.await_next_epoch_of(self.ranges()[-1]["epoch"])
-        harness.output([harness.SERVER, "recover", "--data", self.cluster.data(1)])
+        harness.output([harness.SERVER, "recover", "--open", "--data", self.cluster.data(1)])
         self.start_node()
         self.assertEqual(self.back_up(), self.restored_seq(self.backups))
         self.assertEqual(len({one["epoch"] for one in self.ranges()}), 2)

@@ -224,7 +224,7 @@ class SlowRestore(BackupTest):
         screen, terminal = pty.openpty()
         self.addCleanup(os.close, screen)
         slow_disk = "strace", "-o", os.devnull, "-e", "inject=pwrite64:delay_enter=1100ms:when=1"
-        harness.run([*slow_disk, harness.SERVER, "restore", "--from", self.bucket, "--id=1",
+        harness.run([*slow_disk, harness.SERVER, "restore", "--open", "--from", self.bucket, "--id=1",
                      "--data", self.place / "restored", f"--member=1={self.cluster.address(2)}"],
                     stdout=subprocess.DEVNULL, stderr=terminal, timeout=harness.HANG, check=True)
         os.close(terminal)

@@ -81,8 +81,8 @@ class NewCluster:
         self.outputs = []  # The output of each `quorderd restore`.
         for n in range(1, size + 1):
             data = cluster.directory / f"restored-{os.path.basename(path)}-{size}-{n}"
-            result = harness.run([QUORDERD, "restore", "--from", path, "--data", data, "--id", str(n),
-                                  "--cluster", name, *members, *words],
+            result = harness.run([QUORDERD, "restore", "--open", "--from", path, "--data", data,
+                                  "--id", str(n), "--cluster", name, *members, *words],
                                  capture_output=True, text=True, timeout=harness.HANG, check=False)
             assert result.returncode == 0, result.stderr
             self.outputs.append(result.stdout)
@@ -181,7 +181,7 @@ class Backups(WithBackups):
         self.ctl("backup", "create", str(path))
         whole = path.read_bytes()
         data = self.cluster.directory / "never"
-        line = [QUORDERD, "restore", "--from", path, "--data", data, "--id", "1",
+        line = [QUORDERD, "restore", "--open", "--from", path, "--data", data, "--id", "1",
                 "--member=1=127.0.0.1:7999"]
         place = whole.index(b"store/", 2000) + 700
         for damaged in whole[:place] + bytes([whole[place] ^ 1]) + whole[place + 1:], whole[:place]:
@@ -527,7 +527,7 @@ class Follows(WithBackups):
 
     def restore(self, *words, directory=None):
         data = self.cluster.directory / "tried"
-        result = harness.run([QUORDERD, "restore", "--from", directory or self.directory, "--data",
+        result = harness.run([QUORDERD, "restore", "--open", "--from", directory or self.directory, "--data",
                               data, "--id", "1", "--member=1=127.0.0.1:7999", *words],
                              capture_output=True, text=True, timeout=harness.HANG, check=False)
         shutil.rmtree(data, ignore_errors=True)
@@ -671,8 +671,8 @@ class Follows(WithBackups):
         """Restores member n of a cluster with two members. Returns the last event and the output."""
         members = [f"--member={m}=127.0.0.1:{7990 + m}" for m in (1, 2)]
         data = self.cluster.directory / f"one-of-two-{n}"
-        done = harness.run([QUORDERD, "restore", "--from", self.directory, "--data", data, "--id", str(n),
-                            "--cluster", "two", *members], capture_output=True, text=True,
+        done = harness.run([QUORDERD, "restore", "--open", "--from", self.directory, "--data", data,
+                            "--id", str(n), "--cluster", "two", *members], capture_output=True, text=True,
                            timeout=harness.HANG, check=True)
         return int(re.search(r"up to event (\d+) of", done.stdout)[1]), done.stdout
 
@@ -714,7 +714,7 @@ class Follows(WithBackups):
         disk = SmallDisk(self.cluster.directory / "small")
         self.addCleanup(disk.end)
         disk.leave(4 << 20)
-        done = harness.run([QUORDERD, "restore", "--from", self.directory, "--data",
+        done = harness.run([QUORDERD, "restore", "--open", "--from", self.directory, "--data",
                             disk.path / "node", "--id", "1", "--member=1=127.0.0.1:7999"],
                            capture_output=True, text=True, timeout=harness.HANG, check=False)
         self.assertNotEqual(done.returncode, 0, done.stdout)
@@ -726,7 +726,7 @@ class Follows(WithBackups):
         result = self.ctl("backup", "verify", str(self.directory), status=1)
         self.assertRegex(result.stderr, r"has no entries \d+ to \d+ of the log")
         self.assertNotIn("intact", result.stdout)
-        done = harness.run([QUORDERD, "restore", "--from", self.directory, "--data",
+        done = harness.run([QUORDERD, "restore", "--open", "--from", self.directory, "--data",
                             self.cluster.directory / "never", "--id", "1",
                             "--member=1=127.0.0.1:7999"],
                            capture_output=True, text=True, timeout=harness.HANG, check=False)

@@ -1,4 +1,4 @@
-"""The base class of the tests that restore one member with --closed."""
+"""The base class of the tests that restore one member of a closed cluster."""
 
 import hashlib
 import hmac

@@ -16,7 +16,7 @@ class WithSecret(Restoring):
         self.create("p")
         lineage = self.call("backup.point")["epoch"]
         self.root("backup", "create", f"{self.backup}/")
-        self.restore("--closed")
+        self.restore()
         self.cluster.kill(1)
         self.start()
         self.cluster.join(2, "--standby")
@@ -50,8 +50,19 @@ class WithoutSecret(Restoring):
 
     def recover(self):
         self.cluster.kill(1)
-        harness.output([harness.SERVER, "recover", "--closed", "--data", self.cluster.data(1)])
+        harness.output([harness.SERVER, "recover", "--data", self.cluster.data(1)])
         self.start()
+
+    def test_conflicting_options(self):
+        restore = "restore", "--from=none", "--id=1", "--member=1=127.0.0.1:1"
+        for words, advice in (((*restore, "--open", "--closed"), "--open excludes --closed"),
+                              (("recover", "--open", "--closed"), "--open excludes --closed"),
+                              ((*restore, "--member=2=127.0.0.1:2"), "quorderd join"),
+                              ((*restore, "--open", "--successor=none"), "without --open"),
+                              (("recover", "--epoch=1"), "--epoch is for"), (("--open",), "are for")):
+            done = harness.run([harness.SERVER, *words, "--data=none"], capture_output=True, text=True)
+            self.assertEqual(done.returncode, 2, words)
+            self.assertIn(advice, done.stderr)
 
     def test_recoveries_keep_an_unapplied_report(self):
         self.follow()
@@ -61,7 +72,7 @@ class WithoutSecret(Restoring):
         self.create("lost", "send")
         self.forget("lost")
         self.finish_backup()
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
         self.recover()
         self.assertEqual(self.cluster.metric(1, "quorder_cluster_closed"), 1)
         self.assert_closed(self.connect())
@@ -98,7 +109,7 @@ class Retention(Restoring):
         self.create("p", "send")
         self.create("l", "send", machine="letter")
         self.root("backup", "create", f"{self.backup}/")
-        self.restore("--paused")
+        self.restore("--open", "--paused")
         self.call("keep.release", name="setup")
         overdue = 'quorder_keep_overdue_seconds{machine="parcel"}'
         harness.eventually(lambda: self.cluster.metric(1, overdue) > 6, what="overdue retention")
@@ -115,7 +126,7 @@ class OldLevel(Restoring):
         with tarfile.open(harness.ROOT / "tests/compat/data/0.1.0-1c09339/followed.tar.xz") as archive:
             archive.extractall(self.cluster.directory)
         self.backup = self.cluster.directory / "followed"
-        self.restore("--closed")
+        self.restore()
         self.assert_closed(self.connect())
         self.assertEqual(self.call("cluster.status")["level"], 13)
         self.open()
@@ -127,7 +138,7 @@ class OldLevel(Restoring):
         self.call("cluster.upgrade")
         self.call("keep.hold", name="lawsuit")
         self.finish_backup()
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
         self.open()
         self.assertEqual(self.call("cluster.status")["level"], 13)
         self.assertEqual(list(self.holds()), ["lawsuit"])

@@ -50,7 +50,7 @@ class Epochs(Followed):
             self.create_and_await_hold("lost")
             self.cluster.kill(1)
             old = data.rename(data.with_name("old"))
-            harness.output([harness.SERVER, "restore", "--from", empty, "--data", data, "--id", "1",
+            harness.output([harness.SERVER, "restore", "--open", "--from", empty, "--data", data, "--id", "1",
                             f"--member=1={self.cluster.address(1)}"])
             self.cluster.restart(1)
             self.create_and_await_hold("new")
@@ -75,7 +75,8 @@ class Renamed(Followed):
     def test_a_directory_of_the_old_id(self):
         self.assertEqual(self.ctl("backup", "create", f"{self.backups}/").stderr.count("warning"), 0)
         self.cluster.kill(1)
-        harness.output([harness.SERVER, "recover", "--data", self.cluster.data(1), "--cluster", "renamed"])
+        harness.output([harness.SERVER, "recover", "--open", "--data", self.cluster.data(1),
+                        "--cluster", "renamed"])
         self.cluster.run_joined(1)
         self.cluster.leader()
         for _ in range(2):

@@ -39,7 +39,7 @@ class Access(Restoring):
         after = self.principals()
         self.finish_backup()
 
-        self.assertIn("principal gone was removed", self.restore("--closed", "--until", until))
+        self.assertIn("principal gone was removed", self.restore("--until", until))
         commands = self.plan()["commands"]
         self.assertEqual(self.principals(), before)
         self.assertIn("leaked is left without a token", self.open().stdout)
@@ -82,11 +82,11 @@ class Consumers(Restoring):
         after = {one["name"]: one for one in self.call("consumer.list")["consumers"]}
         self.finish_backup()
 
-        output = self.restore("--paused", "--until", until)
+        output = self.restore("--open", "--paused", "--until", until)
         self.assertIn("consumer removed was removed", output)
         self.assertEqual([line.split()[-1] for line in output.splitlines() if "consumer start" in line],
                          ["same", "tuned"])
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
         self.open()
         self.assertEqual(self.running(), set())
         self.assertIn("`consumer start`: same, tuned;", self.root("cluster", "status").stdout)
@@ -115,7 +115,7 @@ class LateOpening(Restoring):
         self.call("order.transition", id="erased", event="send")
         self.forget("erased")
         self.finish_backup()
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
         self.root("cluster", "open", "--without-report")
         self.assertIn("no consumer was started", self.open("--start-consumers", status=1).stderr)
         for words in ["--force", "--start-consumers"], [], ["--start-consumers"]:
@@ -143,7 +143,7 @@ class Erasures(Restoring):
             self.forget(order)
         self.finish_backup()
 
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
         self.assertNotIn("Hill Road", self.report.read_text())
         plan = self.plan("--accept-loss")
         self.assertEqual((plan["events"], plan["orders"], plan["taken"]),
@@ -162,7 +162,7 @@ class Erasures(Restoring):
         self.open("--recreated")
         self.assertFalse(self.has_address("lost"))
 
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
         self.open("--accept-loss", "--except", "holds,erasures")
         self.open("--recreated")
         self.assertIn("--force", self.open(status=1).stderr)
@@ -170,7 +170,7 @@ class Erasures(Restoring):
         self.open("--force", "--except=live")
         self.assertFalse(self.has_address("ended"))
 
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
         self.create("lost", "send")
         words = "--accept-loss", "--except=live", "--start-consumers"
         self.assertIn("were recreated (1)", self.open(*words, status=1).stderr)
@@ -189,7 +189,7 @@ class OmittedErasures(Restoring):
             self.call("order.forget", id=order, actor="job", reason="cleanup\u202e")
         self.forget("both")  # This request leaves no event.
         self.finish_backup()
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
         self.assertEqual(self.plan()["omitted_erasures"], [])
         self.assertEqual(self.plan("--except=erasures")["omitted_erasures"], [
             {"actor": "job", "reason": "cleanup\u202e", "orders": ["waiting", "wrong", "both"]},
@@ -241,7 +241,7 @@ events:
             self.forget(order)
         self.root("keep", "hold", "mistake")
         self.finish_backup()
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
 
     def book_payments(self):
         rows, token = self.cluster.directory / "rows.csv", self.cluster.directory / "token"
@@ -297,7 +297,7 @@ class RemovedOrders(Restoring):
         self.create("reused", "send")
         self.forget("reused")
         self.finish_backup()
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
         self.assertIn("Orders of parcel that retention had removed", self.open("--accept-loss").stdout)
         self.open("--recreated")
         self.assertEqual((self.has_address("removed"), self.has_address("reused")), (False, True))
@@ -318,7 +318,7 @@ class ScheduledErasures(Restoring):
         orders = "due", "held", "live"
         harness.eventually(lambda: not any(map(self.has_address, orders)), what="the erasures")
         self.finish_backup()
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
         self.assertEqual(self.plan("--except=scheduled")["steps"], [])
         self.assertIn("omits 2 scheduled erasures", self.open("--accept-loss").stdout)
         self.assertEqual(list(filter(self.has_address, orders)), ["held", "live"])
@@ -335,7 +335,7 @@ class FullBackupsOnly(Restoring):
         self.call("order.transition", id="p", event="send")
         self.call("order.forget", id="p", reason="retention")
         self.root("backup", "create", self.backup)
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
         (obstacle,) = self.plan("--accept-loss")["obstacles"]
         self.assertIn("live again", obstacle)
         self.assertNotIn("order amend", obstacle)  # It would release stock.
@@ -344,7 +344,7 @@ class FullBackupsOnly(Restoring):
         self.root("resource", "put", "van/small", "0")
         self.assertEqual(self.plan("--accept-loss")["obstacles"], [])
         self.backup = older
-        self.assertIn("newer files", self.restore("--closed"))
+        self.assertIn("newer files", self.restore())
         self.open(status=1)
 
 
@@ -366,14 +366,14 @@ class HoldsAndDefinitions(Restoring):
         self.call("machine.put", source=marked.replace("parcel", "letter"))
         self.finish_backup()
 
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
         self.assertIn("marks `phone` as personal", self.open(status=1).stderr)
         self.run_printed(self.plan()["commands"][1])
         self.open()
         self.assertEqual(self.holds(), {"archive": (None, 1), "audit": (None, 0), "lawsuit": ("parcel", 0),
                                         "restored-parcel": ("parcel", 0)})
 
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
         for number in range(14):
             self.call("keep.hold", name=f"other-{number}", seq=2)
         self.assertIn("limit of 16 holds", self.open("--except=personal", status=1).stderr)
@@ -419,14 +419,14 @@ class Gaps(Restoring):
         self.root("backup", "create", later)
         spoil_entry(self.backup, b"fatal")
 
-        self.assertIn("the replay failed", self.restore("--closed", "--until", 5))
+        self.assertIn("the replay failed", self.restore("--until", 5))
         self.assertEqual(self.read_report()["orders"], ["o-1", "o-2", "before"])
         later.rename(self.backup / later.name)
-        self.restore("--closed", "--until", 5)
+        self.restore("--until", 5)
         report = self.read_report()
         self.assertEqual([one["id"] for one in report["erasures"]], ["before", "behind", "o-0"])
         self.assertEqual((report["events"], len(report["unread"])), (5, 1))
-        self.restore("--closed", "--until", 5, "--skip-report")
+        self.restore("--until", 5, "--skip-report")
         self.assertIn("skipped", self.open(status=1).stdout)
 
 
@@ -442,14 +442,14 @@ class Epochs(Restoring):
         self.call("access.put", name="leaked", may=["read", "write"])
         self.forget("late")
         self.finish_backup()
-        self.restore("--paused", "--until", first)
+        self.restore("--open", "--paused", "--until", first)
         self.forget("early")
         self.call("access.remove", name="leaked")
         self.follow()
         self.call("keep.hold", name="second")
         self.finish_backup()
 
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
         self.assertIn("restored or recovered", self.open("--accept-loss").stdout)
         self.assertEqual(list(self.holds()), ["first", "second"])
         self.assertEqual(self.read_report()["commands"], [])  # The removal has superseded the grant.
@@ -465,7 +465,7 @@ class NewClusterId(Restoring):
         self.create("twice", "send")
         self.call("access.put", name="shop", tokens=[digest("first"), digest("second")])
         self.finish_backup()
-        self.restore("--until", first, "--cluster", "renamed")
+        self.restore("--open", "--until", first, "--cluster", "renamed")
         self.backup = original.with_name("renamed")
         self.follow()
         self.create("twice", "send")
@@ -476,11 +476,11 @@ class NewClusterId(Restoring):
         renamed, self.backup = self.backup, original
         for words, message in ((), "renamed in "), (("--successor=renamed,typo",), "'typo'"):
             with self.assertRaises(subprocess.CalledProcessError) as refusal:
-                self.restore("--closed", *words)
+                self.restore(*words)
             self.assertIn(message, refusal.exception.output)
-        self.assertIn("is not in --successor", self.restore("--closed", "--successor=none"))
+        self.assertIn("is not in --successor", self.restore("--successor=none"))
         self.assertEqual(self.plan()["steps"], [])
-        self.restore("--closed", "--successor=renamed")
+        self.restore("--successor=renamed")
         self.assertIn("add --recreated", self.open("--accept-loss", status=1).stderr)
         self.open("--accept-loss", "--recreated")
         self.assertFalse(self.has_address("twice"))
@@ -488,12 +488,12 @@ class NewClusterId(Restoring):
 
         for path in renamed.glob("*.tar"):
             path.rename(renamed / "nightly.tar").write_bytes(b"")
-        self.assertIn("no usable full backup", self.restore("--closed", "--successor=renamed"))
+        self.assertIn("no usable full backup", self.restore("--successor=renamed"))
         self.open(status=1)
         for name in next(original.glob("*.log")).name, "no-log":
             (renamed / name).touch()  # A file of another cluster, and then only a damaged full backup.
             with self.assertRaises(subprocess.CalledProcessError) as refusal:
-                self.restore("--closed")
+                self.restore()
             self.assertIn("unreadable: ", refusal.exception.output)
             for path in renamed.glob("*.log"):
                 path.unlink()
@@ -508,7 +508,7 @@ class SecondRestore(Restoring):
         self.forget("lost")
         self.forget("kept")
         self.finish_backup()
-        self.restore("--closed", "--until", until, *words)
+        self.restore("--until", until, *words)
         self.open("--accept-loss", "--except=erasures")
         self.create("lost", "send")
         return until
@@ -525,8 +525,8 @@ class AbandonedAttempt(SecondRestore):
     def test_an_abandoned_attempt_loses_no_erasure(self):
         until = self.send_an_erased_order_again()
         self.root("backup", "create", self.backup)
-        self.restore("--closed", "--until", until)
-        self.restore("--closed")
+        self.restore("--until", until)
+        self.restore()
         self.assert_inherited()
 
 
@@ -538,7 +538,7 @@ class NewHost(SecondRestore):
         self.finish_backup()
         self.cluster.kill(1)
         shutil.rmtree(self.cluster.data(1))
-        self.restore("--closed")
+        self.restore()
         self.assert_inherited()
 
 
@@ -550,11 +550,11 @@ class MissingEpoch(SecondRestore):
         epoch = log.name.split(".")[1]
         self.follow()
         self.finish_backup()
-        self.assertIn(warning, self.restore("--closed", "--skip-report"))
+        self.assertIn(warning, self.restore("--skip-report"))
         for paths in [archive], list(self.backup.glob(f"*.{epoch}.*")):
             for path in paths:
                 path.unlink()
-            self.assertIn(warning, self.restore("--closed"))
+            self.assertIn(warning, self.restore())
         self.assertIn(warning, self.open().stdout)
         self.assertIn("may still be served", self.open("--recreated", status=1).stderr)
 
@@ -568,13 +568,13 @@ class SupersededGrants(Restoring):
         for name in "shop", "agency":
             self.call("access.put", name=name, may=["read", "write"], tokens=[])
         self.finish_backup()
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
         agency, shop = self.plan()["commands"]
         self.open()
         self.call("access.put", name="agency", may=["read", "write"])
         self.call("access.put", name="agency", may=["read"])
         self.root("backup", "create", self.backup)
-        self.restore("--closed", "--until", until)
+        self.restore("--until", until)
         plan = self.plan()
         self.assertEqual((plan["commands"], plan["superseded"]), ([shop], [agency]))
 
@@ -587,8 +587,8 @@ class ForeignArchives(Restoring):
         sibling.mkdir()
         with tarfile.open(sibling / "settings.tar", "w") as archive:
             archive.addfile(tarfile.TarInfo("settings"))
-        self.restore("--closed")
+        self.restore()
         (sibling / "nightly.tar").write_bytes(b"X" + next(self.backup.glob("*.tar")).read_bytes()[1:])
         with self.assertRaises(subprocess.CalledProcessError) as refusal:
-            self.restore("--closed")
+            self.restore()
         self.assertIn("nightly.tar", refusal.exception.output)

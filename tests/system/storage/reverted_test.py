@@ -38,12 +38,12 @@ class Reverting(Restoring):
 
     def recover(self) -> None:
         self.cluster.kill(1)
-        harness.output([harness.SERVER, "recover", "--data", self.cluster.data(1), "--closed"])
+        harness.output([harness.SERVER, "recover", "--data", self.cluster.data(1)])
         self.start()
 
     def use_report(self, *words: object) -> None:
         data = self.cluster.directory / "restored"
-        harness.output([harness.SERVER, "restore", "--from", self.backup, "--data", data, "--closed",
+        harness.output([harness.SERVER, "restore", "--from", self.backup, "--data", data,
                         "--replace", "--id=1", "--member=1=127.0.0.1:1", *map(str, words)])
         self.report: pathlib.Path = data / "lost.json"
 
@@ -253,7 +253,7 @@ class LaterRestores(Reverting):
             self.assertEqual([hold["name"] for hold in report["holds"]], ["lawsuit"])
             self.assertEqual(report["commands"], [])
 
-        self.restore("--closed")
+        self.restore()
         self.report = self.cluster.data(1) / "lost.json"
         self.assertEqual((self.erased(), self.read_report()["unknown_earlier"]), ({"a", "lost"}, []))
         self.open("--accept-loss")
@@ -292,7 +292,7 @@ class Clone(Reverting):
         self.take_snapshot()
         epoch = self.call("hello")["epoch"]
         harness.eventually(lambda: time.time() > epoch + 1, what="the next second")
-        self.restore()
+        self.restore("--open")
         self.backup = self.cluster.directory / "backup-of-the-clone"
         self.follow()
         until = self.moment()

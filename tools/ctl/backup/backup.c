@@ -520,8 +520,8 @@ run_backup_verify(struct ctl *ctl)
                 puts("");
             } else if (is_valid) {
                 puts(json_array_size(json_object_get(row, "overlaps")) > 0
-                         ? "The backup is intact, but two clusters have written to it: see the "
-                           "warning."
+                         ? "The backup is intact, but two clusters have written to it, so a "
+                           "restore needs --epoch."
                          : "The backup is intact.");
             }
         }

@@ -202,17 +202,18 @@ find_quorderd(struct drill *drill)
         (void)snprintf(drill->quorderd, sizeof drill->quorderd, "quorderd");
     }
     /* An older release rejects the option before it reaches --help. */
-    const char *const words[] = {"quorderd", "restore", "--digest=0", "--help", NULL};
+    const char *const words[] = {"quorderd", "restore", "--open", "--help", NULL};
     return drill_scratch_run(&drill->scratch, drill->quorderd, words, why) == 0 ||
            drill_fail(drill, DRILL_SETUP,
                       "the restore needs quorderd of this release, next to quorderctl or in PATH");
 }
 
-/* The member is never started, so its address is unused. */
+/* The member is never started, so its address is unused, and it need not be closed. The running
+ * cluster's epoch identifies the history. */
 static bool
 restore_point(struct drill *drill)
 {
-    char node[SERIES_PATH_MAX], until[32], why[ARCHIVE_WHY_MAX];
+    char node[SERIES_PATH_MAX], until[32], epoch[32], why[ARCHIVE_WHY_MAX];
     bool is_partial = drill->until < drill->point.index;
     const char *const words[] = {"quorderd",
                                  "restore",
@@ -222,6 +223,9 @@ restore_point(struct drill *drill)
                                  node,
                                  "--until",
                                  until,
+                                 "--epoch",
+                                 epoch,
+                                 "--open",
                                  "--cluster=drill",
                                  "--id=1",
                                  "--member=1=127.0.0.1:1",
@@ -232,6 +236,7 @@ restore_point(struct drill *drill)
     drill_scratch_path(&drill->scratch, NODE, node);
     drill_scratch_remove(&drill->scratch, NODE);
     (void)snprintf(until, sizeof until, "@%" PRIu64, drill->until);
+    (void)snprintf(epoch, sizeof epoch, "%" PRIu64, drill->point.epoch);
     int status = drill_scratch_run(&drill->scratch, drill->quorderd, words, why);
     if (status == FATAL_DIGEST) {
         return drill_fail(drill, DRILL_OTHER_HISTORY,

@@ -48,7 +48,7 @@ check_epoch(struct drill *drill, const struct series *series, const struct range
     uint64_t epoch = drill->point.epoch, later = series_next_epoch(series, epoch);
     if (later != 0) {
         return drill_fail(drill, DRILL_OTHER_CLUSTER,
-                          "a restore would select epoch %" PRIu64 " instead of this cluster's "
+                          "the backup has epoch %" PRIu64 ", which is newer than this cluster's "
                           "epoch %" PRIu64 ": a restored copy of the cluster, such as a staging "
                           "system, has written to %s. But " DRILL_REVERT_ADVICE,
                           later, epoch, drill->source);

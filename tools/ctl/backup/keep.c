@@ -49,7 +49,7 @@ keep_open(struct keep *keep, struct ctl *ctl)
 {
     *keep = (struct keep){.ctl = ctl,
                           .scrub = {.directory = ctl->arguments[0], .on_deleted = log_deletion}};
-    return (ctl->keep == NULL || policy_parse("--keep", ctl->keep, &keep->scrub)) &&
+    return (ctl->keep == NULL || policy_parse(ctl->keep, &keep->scrub)) &&
            policy_parse_period(ctl->full_every, &keep->period_us);
 }
 

@@ -25,14 +25,22 @@ enum {
     RECORD_MODE = 0644,
 };
 
-bool
-policy_parse(const char *what, const char *value, struct scrub *scrub)
+/* Sets the limits of `scrub`. If `value` is invalid, prints a message that begins with `what`. */
+static bool
+parse_limit(const char *what, const char *value, struct scrub *scrub)
 {
     uint64_t ms = ENDED_EPOCH_DAYS * DAY_MS;
+    bool is_valid = true;
     scrub->count = 0;
-    bool is_valid = value[strspn(value, "0123456789")] == '\0'
-                        ? parse_natural(what, value, 1, STATES_MAX, &scrub->count)
-                        : parse_duration_ms(what, value, STATES_MAX * DAY_MS, &ms);
+    if (value[strspn(value, "0123456789")] == '\0') {
+        is_valid = parse_natural(what, value, 1, STATES_MAX, &scrub->count);
+    } else if (!duration_to_ms(value, STATES_MAX * DAY_MS, &ms)) {
+        fprintf(stderr,
+                "%s must be a number of full backups, or a duration up to %dd, such as 36h or 90d, "
+                "not '%s'.\n",
+                what, STATES_MAX, value);
+        is_valid = false;
+    }
     scrub->period_us = (int64_t)ms * 1000;
     return is_valid;
 }
@@ -85,6 +93,38 @@ read_policy_record(const char *path, char out[POLICY_VALUE_SIZE])
     return error;
 }
 
+static bool
+is_in_minutes(const char *value)
+{
+    return value[strlen(value) - 1] == 'm';
+}
+
+/* A directory can have minutes from an earlier release. Its service still passes them, and must not
+ * stop backing up. */
+static bool
+is_recorded(const char *directory, const char *value)
+{
+    char path[SERIES_PATH_MAX], recorded[POLICY_VALUE_SIZE] = "";
+    make_record_path(directory, path);
+    return read_policy_record(path, recorded) == 0 && strcmp(recorded, value) == 0;
+}
+
+bool
+policy_parse(const char *value, struct scrub *scrub)
+{
+    if (!parse_limit("--keep", value, scrub)) {
+        return false;
+    }
+    if (is_in_minutes(value) && !is_recorded(scrub->directory, value)) {
+        fprintf(stderr,
+                "--keep %s could mean minutes or months. Give months in days, such as 90d, or "
+                "minutes in seconds, here %llds.\n",
+                value, (long long)(scrub->period_us / 1000000));
+        return false;
+    }
+    return true;
+}
+
 /* Reports whether the default could have left these full backups. Ended epochs count too, because
  * the current one is almost empty after a restore, whatever the value was. */
 static bool
@@ -108,7 +148,7 @@ static void
 print_choice(const struct policy *policy, const char *source, const struct scrub *scrub)
 {
     const char *value = policy->value;
-    if (value[strlen(value) - 1] == 'm') {
+    if (is_in_minutes(value)) {
         fprintf(stderr,
                 "quorderctl: warning: --keep %s is in minutes, not months. For months, use days, "
                 "such as 90d. To silence this warning, write %llds.\n",
@@ -141,7 +181,7 @@ policy_choose(struct policy *policy, const char *given, int64_t full_period_us, 
         fprintf(stderr, "quorderctl: cannot read %s: %s.\n", path,
                 error == EBADMSG ? "it must have one line, such as 14d" : strerror(error));
     }
-    scrub->keeps_all = value == NULL || !policy_parse(path, value, scrub);
+    scrub->keeps_all = value == NULL || !parse_limit(path, value, scrub);
     if (scrub->keeps_all) {
         policy_warn_of_suspension(scrub->directory);
         return true;

@@ -21,9 +21,9 @@ struct policy {
     bool needs_record, is_failure_reported;
 };
 
-/* Sets the limits of `scrub`. If `value` is invalid, prints a message that begins with `what`, and
- * returns false. */
-bool policy_parse(const char *what, const char *value, struct scrub *scrub);
+/* Parses --keep into the limits of `scrub`. Returns false after printing what is wrong with it.
+ * Rejects the unit `m`, which reads like months, unless the directory has recorded this value. */
+bool policy_parse(const char *value, struct scrub *scrub);
 
 /* Parses --full-every, which may be NULL. Returns false after printing what is wrong with it. */
 bool policy_parse_period(const char *value, int64_t *period_us_out);

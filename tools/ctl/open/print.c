@@ -110,19 +110,6 @@ print_command_advice(const json_t *report)
     }
 }
 
-static void
-warn_of_later_epoch(const json_t *overlap)
-{
-    const char *command = opening_text(overlap, "command");
-    json_int_t later = json_integer_at(overlap, "later_epoch");
-    printf("\nWarning: two clusters have written to the backup. Epoch %lld began while the older "
-           "epoch %lld was still writing, and this plan includes the erasures and revocations of "
-           "both. If epoch %lld is only a copy, such as a staging cluster, do not apply the plan. "
-           "Move its files away, in the directory where you ran the restore, and restore again:\n",
-           later, json_integer_at(overlap, "epoch"), later);
-    print_line(stdout, command[0] != '\0' ? command : "see `quorderctl backup verify`");
-}
-
 /* Returns the number of their events. */
 static json_int_t
 warn_of_overlaps(const json_t *report)
@@ -132,18 +119,13 @@ warn_of_overlaps(const json_t *report)
     json_int_t events = 0;
     for (size_t i = 0; i < json_array_size(overlaps); i++) {
         const json_t *item = json_array_get(overlaps, i);
-        if (json_integer_at(item, "later_epoch") != 0) {
-            warn_of_later_epoch(item);
-            continue;
-        }
         events += json_integer_at(item, "events");
         json_add(lines, json_sprintf("epoch %lld, from %s until %s", json_integer_at(item, "epoch"),
                                      opening_text(item, "from"), opening_text(item, "until")));
     }
     print_list(stdout,
-               "Warning: two clusters have written to the backup, and the restore has lost the "
-               "later writes of an older epoch. If you have restored a copy, such as a staging "
-               "cluster, do not open it: `backup verify` shows how to restore the other history.",
+               "Two clusters have written to the backup, and the restore has lost the later writes "
+               "of an older epoch:",
                lines, LINES_MAX);
     json_decref(lines);
     return events;

@@ -296,7 +296,7 @@ opening_check_reverted(struct opening *opening)
     if (history.epoch == 0) {
         return reject_report(opening,
                              "--reverted cannot use this report; create a new lost.json with this "
-                             "release's `quorderd restore --closed`, without --skip-report");
+                             "release's `quorderd restore`, without --skip-report");
     }
     if (opening->is_closed && opening->ctl->secret_file == NULL) {
         return reject_report(opening, "--reverted reads the events of the closed cluster; start "
@@ -308,7 +308,7 @@ opening_check_reverted(struct opening *opening)
     json_decref(feed);
     if (opening->epoch == history.epoch) {
         return reject_report(opening, "the cluster is still in the report's epoch; first run "
-                                      "`quorderd recover --closed`, as "
+                                      "`quorderd recover`, as "
                                       "docs/operate/runbooks/reverted-cluster.md describes");
     }
     const json_int_t marked = json_integer_at(opening->report, "applied_to_epoch");

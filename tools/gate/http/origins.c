@@ -36,25 +36,8 @@ header_equals(struct MHD_Connection *connection, const char *name, const char *e
     return value != NULL && strcasecmp(value, expected) == 0;
 }
 
-/* Reports whether host[:port] is an IP address or localhost, which DNS cannot redirect. */
 static bool
-is_fixed_host(const char *host)
-{
-    size_t size = strcspn(host, ":");
-    return host[0] == '[' || strspn(host, "0123456789.") == size ||
-           (size == strlen("localhost") && strncmp(host, "localhost", size) == 0);
-}
-
-static bool
-listens_on_loopback(const struct gate *gate)
-{
-    return strncmp(gate->listen, "127.", 4) == 0 || strncmp(gate->listen, "[::1]:", 6) == 0 ||
-           strncmp(gate->listen, "localhost:", 10) == 0;
-}
-
-static bool
-is_own_page(const struct gate *gate, struct MHD_Connection *connection, const char *origin,
-            const char *path)
+is_own_page(const struct gate *gate, struct MHD_Connection *connection, const char *origin)
 {
     if (!origin_is_valid(origin) ||
         (strncmp(origin, "http:", 5) != 0 && strncmp(origin, "https:", 6) != 0)) {
@@ -73,23 +56,14 @@ is_own_page(const struct gate *gate, struct MHD_Connection *connection, const ch
         return gate->cert_file != NULL ||
                strcmp(host, gate->listen) != 0; /* Or a proxy ends TLS. */
     }
-    bool needs_token = atomic_load(&gate->access_on) || strcmp(path, "/login") == 0;
-    return gate->cert_file == NULL &&
-           (is_fixed_host(host) || needs_token || !listens_on_loopback(gate));
+    return gate->cert_file == NULL;
 }
 
 bool
-origin_allowed(const struct gate *gate, struct MHD_Connection *connection, const char *origin,
-               const char *path)
+origin_allowed(const struct gate *gate, struct MHD_Connection *connection, const char *origin)
 {
     return origin == NULL || strcmp(origin, gate->own_origin) == 0 ||
-           origin_is_listed(gate, origin) || is_own_page(gate, connection, origin, path);
-}
-
-bool
-origin_trusts_any_name(const struct gate *gate)
-{
-    return gate->cert_file == NULL && !listens_on_loopback(gate);
+           origin_is_listed(gate, origin) || is_own_page(gate, connection, origin);
 }
 
 bool

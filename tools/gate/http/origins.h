@@ -3,12 +3,7 @@
  *
  * A browser sends the origin of the page in the header `Origin`; other programs do not send it. The
  * gateway allows its own page and the origins given with --allow-origin. A page is its own if the
- * browser reports that, or if the origin has the name in the header `Host`.
- *
- * There is one exception. Any web site can point its name at 127.0.0.1 (DNS rebinding), and its
- * page then looks like the gateway's own. So a gateway on loopback, without TLS and without access
- * control, accepts only `localhost` and IP addresses as its names. On other addresses, the gateway
- * does not know its names, and can only warn.
+ * browser reports that, or if the origin has the name in the header `Host`, which hosts.h checks.
  *
  * Thread: any.
  */
@@ -23,14 +18,10 @@
 void origin_set_own(struct gate *gate);
 
 /* Reports whether a request is allowed. `origin` is its header `Origin`, or NULL if it has none. */
-bool origin_allowed(const struct gate *gate, struct MHD_Connection *connection, const char *origin,
-                    const char *path);
+bool origin_allowed(const struct gate *gate, struct MHD_Connection *connection, const char *origin);
 
 /* Reports whether --allow-origin names the origin. */
 bool origin_is_listed(const struct gate *gate, const char *origin);
-
-/* Reports whether only access control protects this gateway against DNS rebinding. */
-bool origin_trusts_any_name(const struct gate *gate);
 
 /* Reports whether the client uses HTTPS, to the gateway or to a proxy in front of it. */
 bool origin_uses_https(const struct gate *gate, struct MHD_Connection *connection);

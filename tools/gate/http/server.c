@@ -26,6 +26,7 @@
 #include "footprint.h"
 #include "framing.h"
 #include "headers.h"
+#include "hosts.h"
 #include "login.h"
 #include "named.h"
 #include "net/connections.h"
@@ -56,6 +57,20 @@ reject_address(struct exchange *exchange, const char *method, const char *method
         exchange_problem(exchange, MHD_HTTP_METHOD_NOT_ALLOWED, "unknown_method", why, 0);
     exchange->allow = NULL; /* The response has copied it. */
     return queued;
+}
+
+static enum MHD_Result
+reject_host(struct exchange *exchange, enum host_verdict verdict)
+{
+    if (verdict == HOST_UNDECIDED) {
+        return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "unavailable",
+                                "The cluster has not served this gateway yet. Try again later.", 1);
+    }
+    return exchange_problem(exchange, MHD_HTTP_FORBIDDEN, "forbidden",
+                            "This host name is not allowed, because the cluster has no access "
+                            "control. Use an IP address, or start the gateway with --allow-host "
+                            "and this name.",
+                            0);
 }
 
 /* Browsers send OPTIONS before a request from a page of another origin. */
@@ -154,7 +169,12 @@ read_head(struct exchange *exchange, const char *method, const char *path)
         return exchange_reject(exchange, "Host",
                                "The request must have the header Host only once.");
     }
-    if (!origin_allowed(gate, exchange->connection, origin, path_of(path))) {
+    enum host_verdict verdict = hosts_check(
+        gate, MHD_lookup_connection_value(exchange->connection, MHD_HEADER_KIND, "Host"));
+    if (verdict != HOST_ALLOWED) {
+        return reject_host(exchange, verdict);
+    }
+    if (!origin_allowed(gate, exchange->connection, origin)) {
         return exchange_problem(exchange, MHD_HTTP_FORBIDDEN, "forbidden",
                                 "This origin is not allowed (CORS). Add it with --allow-origin.",
                                 0);

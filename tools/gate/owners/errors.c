@@ -38,7 +38,7 @@ find_sentence(const struct exchange *exchange, unsigned status, const char *code
     const char *origin =
         MHD_lookup_connection_value(exchange->connection, MHD_HEADER_KIND, "Origin");
     if (status == MHD_HTTP_FORBIDDEN &&
-        !origin_allowed(exchange->gate, exchange->connection, origin, "")) {
+        !origin_allowed(exchange->gate, exchange->connection, origin)) {
         return "This origin is not allowed (CORS). Add it with --allow-origin.";
     }
     if (status == MHD_HTTP_CONTENT_TOO_LARGE) {

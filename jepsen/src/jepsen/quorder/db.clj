@@ -335,7 +335,9 @@
     (wipe! db node)
     (c/su
       (c/upload backup copy)
-      (c/exec (binary node) :restore :--from copy (first-member nodes node)))))
+      ; Releases up to 0.9.0 start open, and do not know the option.
+      (c/exec (binary node) :restore (re-find #"--open" (c/exec (binary node) :--help))
+              :--from copy (first-member nodes node)))))
 
 (defn db
   "Returns the Jepsen database. `program` is the path of quorderd on the control node, and `old` is the path of an

@@ -1,7 +1,7 @@
 /*
  * rivals: finds the older epochs that continued to write after the backup of a newer one began.
- * Two clusters have then shared a bucket, such as production and a staging copy. A restore prefers
- * the newer epoch, and only the operator knows whether that is right.
+ * Two clusters have then shared a bucket, such as production and a staging copy. Only the operator
+ * knows which one is real.
  *
  * An ordinary restore leaves no rival, even if the old cluster runs on for a while: its backup
  * ends before the new cluster's first full backup is written. The backup host's times are used
@@ -34,9 +34,7 @@ struct rivals {
 void rivals_find(struct series *series, uint64_t epoch, struct rivals *rivals_out);
 void rivals_free(struct rivals *rivals);
 
-/* Prints a warning for each rival to standard error, with a command that selects its history. */
-void rivals_warn(const struct rivals *rivals, const struct series *series, const char *program);
-/* Appends a shell command that hides one epoch's files from a restore. */
-void rivals_put_move(struct buf *line, const struct series *series, uint64_t epoch);
+/* Prints the values of `restore --epoch` to standard error, if there are rivals. */
+void rivals_print(const struct rivals *rivals, const char *program);
 
 #endif

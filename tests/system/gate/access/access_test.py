@@ -129,6 +129,7 @@ class Access(page.PageTest):
         self.assertEqual((answer.status, answer.headers["Set-Cookie"].split(";")[0]), (204, "quorder_token="))
 
     def test_login_under_any_name_and_behind_a_proxy(self):
+        harness.eventually(lambda: self.gate.ask("GET", "/livez", Host="orders.example").status == 200)
         for scheme in ("http", "https"):
             page_at = {"Origin": f"{scheme}://orders.example", "Host": "orders.example"}
             answer = self.gate.ask("POST", "/login", {"token": self.writer}, **page_at)

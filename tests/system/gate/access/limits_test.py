@@ -86,7 +86,7 @@ class UnreadLists(market.MarketTest):
         phone.settimeout(harness.HANG)
         phone.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
         phone.connect(("127.0.0.1", self.gate.port))
-        phone.sendall(f"GET {self.PATH} HTTP/1.1\r\nHost: x\r\n{headers}"
+        phone.sendall(f"GET {self.PATH} HTTP/1.1\r\nHost: [::1]\r\n{headers}"
                       f"Authorization: {self.bearer(who)}\r\n\r\n".encode())
         return phone, int(phone.recv(12)[9:])
 

@@ -351,7 +351,7 @@ class Restore(market.MarketTest):
         self.expect(second, "r-1 2")
         cluster.kill(1)
         data.rename(data.with_name("lost"))
-        harness.run([BUILD / "src/server/quorderd", "restore", "--from", backup, "--data", data,
+        harness.run([BUILD / "src/server/quorderd", "restore", "--open", "--from", backup, "--data", data,
                      "--id", "1", f"--member=1={cluster.address(1)}"], check=True)
         cluster.restart(1)
         for stream in first, second:

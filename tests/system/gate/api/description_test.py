@@ -82,7 +82,7 @@ class Responses(gate.GateTest):
         gateway = gate.Gate(self.cluster, port=11)
         take_responses(gateway, 2)  # The documents.
         requests = "HEAD /machines", "OPTIONS /orders", "GET /none", "GET /feed"
-        pipelined = "".join(f"{one} HTTP/1.1\r\nHost: gate\r\n\r\n" for one in requests)
+        pipelined = "".join(f"{one} HTTP/1.1\r\nHost: [::1]\r\n\r\n" for one in requests)
         for text, statuses in (pipelined, [200, 204, 404, 200]), ("GET /" + "x" * 40000, [414]):
             with socket.create_connection(("127.0.0.1", gateway.port)) as client:
                 client.sendall(text.encode())

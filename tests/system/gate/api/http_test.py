@@ -99,7 +99,7 @@ class Http(gate.GateTest):
 
     def test_head_of_the_feed_has_no_body(self):
         with socket.create_connection(("127.0.0.1", self.gate.port), 60) as connection:
-            connection.sendall(b"HEAD /feed?from_seq=1 HTTP/1.1\r\nHost: x\r\n\r\n")
+            connection.sendall(b"HEAD /feed?from_seq=1 HTTP/1.1\r\nHost: [::1]\r\n\r\n")
             text = b""
             while part := connection.recv(65536):  # The gateway closes the connection.
                 text += part
@@ -128,10 +128,10 @@ class Http(gate.GateTest):
         """HTTP clients that use a proxy send the whole URL instead of a path."""
         for target in ("http://gate.example/machines/bench?version=1",
                        "HTTP://gate.example:80/machines/bench"):
-            text = self.raw(f"GET {target} HTTP/1.1\r\nHost: gate.example\r\n\r\n")
+            text = self.raw(f"GET {target} HTTP/1.1\r\nHost: [::1]\r\n\r\n")
             self.assertIn(" 200 ", text[:20])
             self.assertIn('"machine":"bench"', text)
-        self.assertIn("<html", self.raw("GET http://gate.example HTTP/1.1\r\nHost: gate.example\r\n\r\n"))
+        self.assertIn("<html", self.raw("GET http://gate.example HTTP/1.1\r\nHost: [::1]\r\n\r\n"))
 
     def test_unsupported_methods(self):
         for method, path, allowed in (("DELETE", "/orders/a", "GET, HEAD, OPTIONS"),
@@ -142,7 +142,7 @@ class Http(gate.GateTest):
             for body in (None, "{}"):
                 answer = self.gate.ask(method, path, body)
                 self.assertEqual((answer.status, answer.headers["Allow"]), (405, allowed), path)
-        text = self.raw("OPTIONS * HTTP/1.1\r\nHost: x\r\n\r\n")
+        text = self.raw("OPTIONS * HTTP/1.1\r\nHost: [::1]\r\n\r\n")
         self.assertIn(" 204 ", text[:20])
         self.assertIn("Allow: GET, HEAD, POST, PUT, DELETE, OPTIONS\r\n", text)
 
@@ -150,8 +150,8 @@ class Http(gate.GateTest):
         """Simple health checks send no `Host` header. libmicrohttpd 1.0 allows that only in HTTP/1.0."""
         strict = subprocess.call(["pkg-config", "--atleast-version=1.0", "libmicrohttpd"]) == 0
         for head, status in (("HTTP/1.1\r\n", 400 if strict else 200),
-                             ("HTTP/1.1\r\nHost: a\r\nHost: b\r\n", 400),
-                             ("HTTP/1.1\r\nHost: a\r\n", 200), ("HTTP/1.0\r\n", 200)):
+                             ("HTTP/1.1\r\nHost: [::1]\r\nHost: b\r\n", 400),
+                             ("HTTP/1.1\r\nHost: [::1]\r\n", 200), ("HTTP/1.0\r\n", 200)):
             self.assertIn(f" {status} ", self.raw(f"GET /livez {head}\r\n")[:20], head)
 
     # -- Conditions ------------------------------------------------------------------------------
@@ -170,7 +170,7 @@ class Http(gate.GateTest):
             self.assertEqual(self.gate.ask("GET", "/orders/same", If_None_Match=tag).status, 200, tag)
         self.assertEqual(self.gate.ask("GET", "/orders/none", If_None_Match="*").status, 404)
         # Several headers with the same name are one list.
-        lines = "Host: x\r\nIf-None-Match: \"7\"\r\nIf-None-Match: \"1\"\r\n\r\n"
+        lines = "Host: [::1]\r\nIf-None-Match: \"7\"\r\nIf-None-Match: \"1\"\r\n\r\n"
         self.assertIn(" 304 ", self.raw(f"GET /orders/same HTTP/1.1\r\n{lines}")[:20])
         connection = self.gate.connect()  # Checks that the next response on the same connection is intact.
         for _ in range(2):
@@ -205,7 +205,7 @@ class Http(gate.GateTest):
             answer = self.gate.ask("POST", path + "go", If_Match=tags)
             self.assertEqual((answer.status, answer.json["version"]), (412, 3), answer)
         # Several headers with the same name are one list.
-        lines = "Host: x\r\nContent-Length: 0\r\nIf-Match: \"7\"\r\nIf-Match: \"3\"\r\n\r\n"
+        lines = "Host: [::1]\r\nContent-Length: 0\r\nIf-Match: \"7\"\r\nIf-Match: \"3\"\r\n\r\n"
         self.assertIn(" 200 ", self.raw(f"POST {path}go HTTP/1.1\r\n{lines}")[:20])
 
     # -- Limits ----------------------------------------------------------------------------------
@@ -221,7 +221,7 @@ class Http(gate.GateTest):
             self.assertEqual((refused[0].json["code"], refused[0].json["applied"]), ("overloaded", False))
             # Requests from another address are counted separately.
             with one_of_many(("127.0.0.1", limited.port), 60) as other:
-                other.sendall(b"GET /machines HTTP/1.1\r\nHost: x\r\n\r\n")
+                other.sendall(b"GET /machines HTTP/1.1\r\nHost: [::1]\r\n\r\n")
                 self.assertIn(b" 200 ", other.recv(100))
             # Without access control, the nodes ignore invented tokens. These must not raise the limit.
             self.assertIn(429, (limited.ask("GET", "/machines", Authorization=f"Bearer t{n % 100}").status
@@ -248,7 +248,7 @@ class Http(gate.GateTest):
         try:
             self.assertEqual([is_open() for _ in range(5)], [True, True, True, False, False])
             with one_of_many(("127.0.0.1", limited.port), 60) as other:  # From another address.
-                other.sendall(b"GET /feed HTTP/1.1\r\nHost: x\r\n\r\n")
+                other.sendall(b"GET /feed HTTP/1.1\r\nHost: [::1]\r\n\r\n")
                 self.assertIn(b" 200 ", other.recv(100))
             for connection in connections:
                 connection.close()

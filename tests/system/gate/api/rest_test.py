@@ -427,17 +427,16 @@ events:
     def test_origins(self):
         body = {"id": "foreign", "machine": "order", "attributes": gate.SHOP}
         for origin in ("http://evil.example", "null", f"https://{self.gate.listen}", ""):
-            answer = self.gate.ask("POST", "/orders", body, Origin=origin,
-                                   Host=origin.split("//")[-1] or "x")
+            answer = self.gate.ask("POST", "/orders", body, Origin=origin)
             self.expect(answer, 403, "forbidden")
         self.assertEqual(self.gate.ask("GET", "/orders/foreign").status, 404)
         own = self.gate.ask("POST", "/orders", body, Origin=f"http://{self.gate.listen}")
         self.assertEqual(own.status, 201, own)
         for origin, host, site, status in (("http://localhost:7", "localhost:7", "", 200),
                                            ("http://10.0.0.9", "10.0.0.9", "", 200),
-                                           ("https://orders.example", "orders.example", "", 200),
-                                           ("https://orders.example", "upstream", "same-origin", 200),
-                                           ("https://shop.example", "orders.example", "same-site", 403),
+                                           ("https://localhost", "localhost", "", 200),
+                                           ("https://orders.example", "10.0.0.9", "same-origin", 200),
+                                           ("https://shop.example", "localhost", "same-site", 403),
                                            ("http://localhost:8", "localhost:7", "", 403)):
             answer = self.gate.ask("GET", "/orders/foreign", Origin=origin, Host=host, Sec_Fetch_Site=site)
             self.assertEqual(answer.status, status, origin)
@@ -455,15 +454,6 @@ events:
                         "forbidden")
         finally:
             self.assertEqual(other.stop(), 0)
-
-    def test_a_gateway_on_all_addresses_warns_without_access_control(self):
-        exposed = gate.Gate(self.cluster, "--listen", f"0.0.0.0:{self.cluster.base + 14}", port=14)
-        self.addCleanup(exposed.kill)
-        eventually(lambda: "DNS rebinding" in exposed.log.read_text(), what="the warning")
-        page_at = {"Origin": "http://orders.example", "Host": "orders.example"}
-        self.assertEqual(exposed.ask("GET", "/machines", **page_at).status, 200)
-        self.assertEqual(exposed.stop(), 0)
-        self.assertNotIn("warning", self.gate.log.read_text())
 
     # -- Invalid requests ------------------------------------------------------------------------
 
@@ -511,7 +501,7 @@ events:
     def test_long_bodies(self):
         long = "x" * (4 * 1024 * 1024 + 1)
         with socket.create_connection(("127.0.0.1", self.gate.port), 30) as raw:
-            raw.sendall(b"POST /orders HTTP/1.1\r\nHost: x\r\nContent-Length: 99999999999\r\n\r\n")
+            raw.sendall(b"POST /orders HTTP/1.1\r\nHost: [::1]\r\nContent-Length: 99999999999\r\n\r\n")
             # The answer comes before any byte of the body is sent.
             self.assertIn(b" 413 ", raw.recv(4096))
 
@@ -526,7 +516,7 @@ events:
         connection.close()
 
         with socket.create_connection(("127.0.0.1", self.gate.port), 30) as raw:
-            raw.sendall(b"POST /orders HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n")
+            raw.sendall(b"POST /orders HTTP/1.1\r\nHost: [::1]\r\nTransfer-Encoding: chunked\r\n\r\n")
             with self.assertRaises(ConnectionError):  # The gateway stops reading an endless body.
                 for _ in range(128):
                     raw.sendall(b"100000\r\n" + bytes(1 << 20) + b"\r\n")
@@ -543,8 +533,8 @@ events:
 
     def test_incomplete_requests_do_not_block_others(self):
         halves = []
-        for head in (b"", b"GET /orders/a HT", b"POST /orders HTTP/1.1\r\nHost: x\r\n",
-                     b"POST /orders HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{\"mach"):
+        for head in (b"", b"GET /orders/a HT", b"POST /orders HTTP/1.1\r\nHost: [::1]\r\n",
+                     b"POST /orders HTTP/1.1\r\nHost: [::1]\r\nContent-Length: 100\r\n\r\n{\"mach"):
             for _ in range(50):
                 half = socket.create_connection(("127.0.0.1", self.gate.port), 30)
                 half.sendall(head)

@@ -97,7 +97,7 @@ class Exports(TracesTest):
     def test_a_collector_that_never_answers(self):
         for _ in range(100):
             self.collector.answers.put((None, {}))
-        request = f"GET /livez HTTP/1.1\r\nHost: gate\r\ntraceparent: {SAMPLED}\r\n\r\n".encode()
+        request = f"GET /livez HTTP/1.1\r\nHost: [::1]\r\ntraceparent: {SAMPLED}\r\n\r\n".encode()
         with socket.create_connection(("127.0.0.1", self.traced.port)) as connection:
             answers = (line for line in connection.makefile("rb") if line == b"ok\n")
             while self.traced.metrics()["quorder_gate_spans_dropped_total"] == 0:

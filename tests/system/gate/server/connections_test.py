@@ -17,7 +17,7 @@ from harness import eventually, gate, pki
 from harness.websocket import WebSocket
 from system.gate.issuer import Issuer, Key
 
-HEAD = b"GET /livez HTTP/1.1\r\nHost: x\r\n"
+HEAD = b"GET /livez HTTP/1.1\r\nHost: [::1]\r\n"
 EXCESS = 100
 OPEN = "quorder_gate_connections"
 SHED = 'quorder_gate_connections_shed_total{way="%s"}'
@@ -74,7 +74,7 @@ class Crowd(gate.GateTest):
 
     def check_keep_alive(self):
         websocket = self.enterContext(WebSocket(self.gate, "/feed"))
-        stream = self.open(b"GET /feed HTTP/1.1\r\nHost: x\r\n\r\n")
+        stream = self.open(b"GET /feed HTTP/1.1\r\nHost: [::1]\r\n\r\n")
         self.assertEqual(stream.recv(12), b"HTTP/1.1 200")
         self.assertEqual(self.gate.ask("PUT", "/consumers/mail", {"machines": ["bench"]}).status, 201)
         poll, upload, pooled = (self.enterContext(contextlib.closing(self.gate.connect())) for _ in range(3))
@@ -205,7 +205,7 @@ class HttpsWithLogin(SecureCrowd):
     def test_unread_responses(self):
         """Counts files, because a tunnel with unsent output outlives its HTTP connection."""
         for _ in range(0, self.hard_limit + EXCESS, EXCESS):
-            batch = self.open_batch(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n" * 50)
+            batch = self.open_batch(b"GET / HTTP/1.1\r\nHost: [::1]\r\n\r\n" * 50)
             self.assertEqual({one.recv(12) for one in batch}, {b"HTTP/1.1 200"})
         self.assertIn(f"slow connections at the limit of {self.hard_limit};", self.gate.log.read_text())
         eventually(lambda: self.gate.metrics()["quorder_gate_files"] < 3 * self.hard_limit + EXCESS)

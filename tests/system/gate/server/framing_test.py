@@ -14,7 +14,7 @@ from harness import eventually, gate, pki
 
 BODY = b'{"machine":"bench"}'
 CHUNKS = b"13\r\n" + BODY + b"\r\n0\r\n\r\n"
-POST = b"POST /orders HTTP/1.1\r\nHost: x\r\n"
+POST = b"POST /orders HTTP/1.1\r\nHost: [::1]\r\n"
 LENGTH, CHUNKED = b"Content-Length: 19\r\n", b"Transfer-Encoding: chunked\r\n"
 SECOND = POST + LENGTH + b"Connection: close\r\n\r\n" + BODY
 AMBIGUOUS = [
@@ -92,7 +92,7 @@ class Framing(gate.GateTest):
         responses = []
         for version in b"1.0", b"1.1":
             responses.append(http.client.HTTPResponse(
-                self.send(b"GET /feed?id=s-1 HTTP/%b\r\nHost: x\r\n\r\n" % version)))
+                self.send(b"GET /feed?id=s-1 HTTP/%b\r\nHost: [::1]\r\n\r\n" % version)))
             responses[-1].begin()
         self.gate.ask("POST", "/orders", {"machine": "bench", "id": "s-1"})
         for response in responses:
@@ -109,7 +109,8 @@ class Framing(gate.GateTest):
         older.connect()
         before = len(list(files.iterdir()))
         for _ in range(30):
-            self.assertEqual(self.send(b"GET /feed HTTP/1.1\r\nHost: x\r\n\r\n").recv(12), b"HTTP/1.1 200")
+            self.assertEqual(self.send(b"GET /feed HTTP/1.1\r\nHost: [::1]\r\n\r\n").recv(12),
+                             b"HTTP/1.1 200")
         eventually(lambda: len(list(files.iterdir())) < before + 45)
         older.request("GET", "/livez")  # So the library has not waited for the timeout of this connection.
         self.assertEqual(older.getresponse().status, 200)

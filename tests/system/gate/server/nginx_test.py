@@ -30,6 +30,7 @@ from system.gate import issuer, market
 
 os.environ["PATH"] += ":/usr/sbin"
 pytestmark = pytest.mark.needs("nginx")
+NAMES = "--allow-host=orders.example", "--allow-host=cities.example"
 FORMS = ("orders.example", ""), ("cities.example", "/graz")
 
 
@@ -72,7 +73,7 @@ class Nginx(gate.SecureGate):
 
 class Proxy(gate.GateTest):
     nodes = 1
-    options = ("--trusted-proxy", "127.0.0.1")
+    options = ("--trusted-proxy", "127.0.0.1", *NAMES)
 
     @classmethod
     def setUpClass(cls):
@@ -202,7 +203,7 @@ class Https(gate.GateTest):
     def start_gateway(self, folder, names):
         harness.ctl("cert", "make", folder, names[0], *names, "127.0.0.1")
         return gate.SecureGate(self.cluster, folder / "ca.pem", "--cert-file", folder / f"{names[0]}.pem",
-                               "--key-file", folder / f"{names[0]}.key", port=11)
+                               "--key-file", folder / f"{names[0]}.key", *NAMES, port=11)
 
     def test_nginx_verifies_the_gateway(self):
         manual = (harness.ROOT / "docs/operate/first-cluster.md").read_text()

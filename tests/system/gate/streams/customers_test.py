@@ -44,7 +44,7 @@ class Clients:
     def open(self, numbers):
         for number in numbers:
             stream = one_of_many(("127.0.0.1", self.port), 60)
-            stream.sendall(f"GET /feed?id=own-{number} HTTP/1.1\r\nHost: gate\r\n\r\n".encode())
+            stream.sendall(f"GET /feed?id=own-{number} HTTP/1.1\r\nHost: [::1]\r\n\r\n".encode())
             self.selector.register(stream, selectors.EVENT_READ, (number, bytearray()))
         return len(self.read(set(numbers), OPENED))
 

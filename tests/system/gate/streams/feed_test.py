@@ -389,7 +389,7 @@ class Restored(RideTest):
         data, quorderd = self.cluster.data(1), harness.BUILD / "src" / "server" / "quorderd"
         self.cluster.kill(1)
         data.rename(data.with_name(f"lost-{backup.stem}"))
-        harness.run([quorderd, "restore", "--from", backup, "--data", data, "--id", "1",
+        harness.run([quorderd, "restore", "--open", "--from", backup, "--data", data, "--id", "1",
                      f"--member=1={self.cluster.address(1)}"], check=True)
         self.cluster.restart(1)
 

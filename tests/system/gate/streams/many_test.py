@@ -33,7 +33,7 @@ class Many(gate.GateTest):
 
     def open_streams(self, count):
         """Opens `count` streams, waits for the first bytes of each response, and returns the sockets."""
-        request = b"GET /feed?machine=bench HTTP/1.1\r\nHost: gate\r\n\r\n"
+        request = b"GET /feed?machine=bench HTTP/1.1\r\nHost: [::1]\r\n\r\n"
         streams = []
         for begin in range(0, count, 500):
             some = [one_of_many(("127.0.0.1", self.gate.port), 60)
@@ -93,7 +93,7 @@ class Many(gate.GateTest):
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
         body = json.dumps({"machine": "bench", "state": "B", "event": "back", "limit": 1,
                            "wait_ms": 60000})
-        request = f"POST /take HTTP/1.1\r\nHost: gate\r\nContent-Length: {len(body)}\r\n\r\n{body}"
+        request = f"POST /take HTTP/1.1\r\nHost: [::1]\r\nContent-Length: {len(body)}\r\n\r\n{body}"
         workers = [one_of_many(("127.0.0.1", self.gate.port), 60) for _ in range(WORKERS)]
         for worker in workers:
             worker.sendall(request.encode())
@@ -134,7 +134,7 @@ class Many(gate.GateTest):
         idle = [one_of_many(("127.0.0.1", self.gate.port), 60) for _ in range(PAGES + 10)]
         for stream in idle:
             stream.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-            stream.sendall(b"GET /feed?from_seq=1 HTTP/1.1\r\nHost: gate\r\n\r\n")
+            stream.sendall(b"GET /feed?from_seq=1 HTTP/1.1\r\nHost: [::1]\r\n\r\n")
         for stream in idle:
             self.assertIn(b" 200 ", stream.recv(100))
         reader = gate.Stream(self.gate, "?from_seq=1")

@@ -198,7 +198,7 @@ class Crowds(WatchTest):
             for query in queries[begin:begin + 500]:
                 streams.append(harness.one_of_many(("127.0.0.1", self.gate.port), 60))
                 self.addCleanup(streams[-1].close)
-                request = f"GET /resources/stock?watch={query} HTTP/1.1\r\nHost: gate\r\n\r\n"
+                request = f"GET /resources/stock?watch={query} HTTP/1.1\r\nHost: [::1]\r\n\r\n"
                 streams[-1].sendall(request.encode())
             for stream in streams[begin:]:
                 self.read_until(stream, b"event: level")
@@ -274,7 +274,7 @@ class Crowds(WatchTest):
         self.assertEqual(self.gate.ask_monitor("/readyz").status, 503)
         self.assertEqual(self.gate.ask("GET", "/resources/stock?watch=vase").status, 503)
         data.rename(data.with_name("lost"))
-        harness.run([QUORDERD, "restore", "--from", backup, "--data", data, "--id", "1",
+        harness.run([QUORDERD, "restore", "--open", "--from", backup, "--data", data, "--id", "1",
                      f"--member=1={self.cluster.address(1)}"], check=True)
         self.cluster.restart(1)
         self.assertEqual(stream.next(), ("vase", 3))

@@ -144,7 +144,7 @@ class Plain(market.MarketTest):
 
     def test_data_before_the_upgrade(self):
         connection = self.enterContext(contextlib.closing(self.gate.connect()))
-        connection.send(b"GET /resources/stock?watch=mug HTTP/1.1\r\nHost: gate\r\nConnection: Upgrade\r\n"
+        connection.send(b"GET /resources/stock?watch=mug HTTP/1.1\r\nHost: [::1]\r\nConnection: Upgrade\r\n"
                         b"Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
                         b"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n\x88\x80\0\0\0\0")
         connection.sock.sendall(b"\x88\x80\0\0\0\0")

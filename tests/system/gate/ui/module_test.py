@@ -199,7 +199,7 @@ class Module(market.MarketTest):
         self.assertEqual(self.browser.run("me.get('r-1')")["attributes"], {"address": "lost"})
         self.cluster.kill(1)
         data.rename(data.with_name("lost"))
-        harness.output([harness.SERVER, "restore", "--from", backup, "--data", data, "--id", "1",
+        harness.output([harness.SERVER, "restore", "--open", "--from", backup, "--data", data, "--id", "1",
                         f"--member=1={self.cluster.address(1)}"])
         self.cluster.restart(1)
         self.see("all", orders=["r-1 1"], live=True)

@@ -48,7 +48,7 @@ class Restored(page.PageTest):
         data = self.cluster.data(1)
         self.cluster.kill(1)
         data.rename(data.with_name(f"lost-{backup.stem}"))
-        harness.output([harness.SERVER, "restore", "--from", backup, "--data", data, "--id", "1",
+        harness.output([harness.SERVER, "restore", "--open", "--from", backup, "--data", data, "--id", "1",
                         f"--member=1={self.cluster.address(1)}"])
         self.cluster.restart(1)
 

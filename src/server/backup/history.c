@@ -1,0 +1,68 @@
+/* See history.h. Thread: main. */
+#include "history.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "backup/rivals.h"
+
+/* Prints the choices if `newer` has a rival that a restore from `start` reads. */
+static bool
+report_conflict(struct series *series, uint64_t start, uint64_t newer)
+{
+    struct rivals rivals;
+    rivals_find(series, newer, &rivals);
+    bool has_conflict =
+        rivals.count > 0 && (newer == start || rivals.items[rivals.count - 1].epoch >= start);
+    if (has_conflict) {
+        rivals_print(&rivals, "quorderd");
+    }
+    rivals_free(&rivals);
+    return has_conflict;
+}
+
+bool
+history_check_single(struct series *series, uint64_t epoch, bool reads_later_epochs, char *why_out)
+{
+    bool has_conflict = report_conflict(series, epoch, epoch);
+    for (uint64_t later = epoch;
+         reads_later_epochs && (later = series_next_epoch(series, later)) != 0;) {
+        has_conflict = report_conflict(series, epoch, later) || has_conflict;
+    }
+    if (has_conflict) {
+        (void)snprintf(why_out, ARCHIVE_WHY_MAX,
+                       "nothing was restored: add the --epoch of the real cluster. `quorderd "
+                       "recover --data DIR --look` shows the epoch of a stopped member");
+    }
+    return !has_conflict;
+}
+
+bool
+history_select(struct series *series, uint64_t epoch, char *why_out)
+{
+    series_hide_later_epochs(series, epoch);
+    if (series->states_count > 0 &&
+        series->states[series->states_count - 1].manifest.epoch == epoch) {
+        return true;
+    }
+    (void)snprintf(why_out, ARCHIVE_WHY_MAX,
+                   "%.400s has no usable full backup of epoch %" PRIu64
+                   "; `quorderctl backup verify` lists its epochs",
+                   series->directory, epoch);
+    return false;
+}
+
+bool
+history_excludes(struct series *series, uint64_t selected, uint64_t later)
+{
+    struct rivals rivals = {0};
+    bool is_excluded = false;
+    if (selected != 0 && later > selected) {
+        rivals_find(series, later, &rivals);
+    }
+    for (uint32_t i = 0; i < rivals.count; i++) {
+        is_excluded = is_excluded || rivals.items[i].epoch == selected;
+    }
+    rivals_free(&rivals);
+    return is_excluded;
+}

@@ -1,0 +1,23 @@
+/*
+ * history: makes the operator of a restore choose between the histories of two clusters that have
+ * written to one backup (backup/rivals.h).
+ *
+ * Thread: main. On failure, functions write the reason to `why_out` (ARCHIVE_WHY_MAX bytes).
+ */
+#ifndef SERVER_BACKUP_HISTORY_H
+#define SERVER_BACKUP_HISTORY_H
+
+#include "backup/series.h"
+
+/* Fails, and prints the choices, if a restore from `epoch` would have to guess. If it
+ * `reads_later_epochs` for its report, these count too, because a staging cluster's erasures and
+ * revocations must not be applied to the real one. */
+bool history_check_single(struct series *series, uint64_t epoch, bool reads_later_epochs,
+                          char *why_out);
+/* Applies --epoch: hides all later epochs. Fails if the epoch has no full backup. */
+bool history_select(struct series *series, uint64_t epoch, char *why_out);
+/* Reports whether the epoch `later` belongs to a cluster that ran alongside the `selected` one,
+ * which is the value of --epoch, or 0. */
+bool history_excludes(struct series *series, uint64_t selected, uint64_t later);
+
+#endif

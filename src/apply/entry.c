@@ -108,6 +108,7 @@ static const struct field operation_table[] = {
     FIELD(operation, U8, accepted),
     FIELD(operation, BYTES32, expect_capacity),
     FIELD(operation, LE64, undoes),
+    FIELD(operation, FLAG, refuses_hazard),
 };
 static const struct fields operation_fields = FIELDS(operation_table);
 
@@ -158,12 +159,11 @@ static const struct field forget_table[] = {
     FIELD(forget, BYTES16, reason),
 };
 
-/* A command has the last two fields only if its action is CONSUMER_DONE. */
+/* A command has content and operations only if its action is CONSUMER_DONE. */
 static const struct field consumer_table[] = {
-    FIELD(command, BYTES32, consumer),
-    FIELD(command, BYTES16, trace),
-    FIELD(command, CONTENT, content),
-    FIELD(command, OPERATIONS, operations),
+    FIELD(command, BYTES32, consumer),    FIELD(command, BYTES16, trace),
+    FIELD(command, CONTENT, content),     FIELD(command, OPERATIONS, operations),
+    FIELD(command, FLAG, refuses_hazard),
 };
 static const struct field access_table[] = {
     FIELD(access, U8, change),      FIELD(access, FLAG, on),
@@ -178,8 +178,9 @@ static const struct field caller_table[] = {
 static const struct fields caller_fields = FIELDS(caller_table);
 
 static const struct field keep_table[] = {
-    FIELD(keep, U8, action),    FIELD(keep, BYTES8, name),     FIELD(keep, BYTES8, machine),
-    FIELD_HAS(keep, LE64, seq), FIELD(keep, LE32, definition), FIELD(keep, LE64, from),
+    FIELD(keep, U8, action),           FIELD(keep, BYTES8, name),     FIELD(keep, BYTES8, machine),
+    FIELD_HAS(keep, LE64, seq),        FIELD(keep, LE32, definition), FIELD(keep, LE64, from),
+    FIELD(keep, FLAG, refuses_hazard),
 };
 
 /* The fields of each kind of command. A kind without fields is unknown. */
@@ -208,7 +209,7 @@ operation_shape_valid(const struct operation *operation)
     bool expects = operation->has_expect_version || operation->expect_state.data != NULL;
     bool places = operation->kind == OPERATION_CREATE && operation->state.data != NULL;
     if (operation->created < 0 || (operation->created != 0 && !places) ||
-        ((operation->is_migration || operation->undoes != 0) &&
+        ((operation->is_migration || operation->undoes != 0 || operation->refuses_hazard) &&
          operation->kind != OPERATION_AMEND) ||
         (operation->expect_capacity.data != NULL && operation->kind != OPERATION_CREATE) ||
         (operation->accepted != 0 && operation->kind != OPERATION_MIGRATE)) {

@@ -324,7 +324,7 @@ keep_period(const struct registry *registry, enum registry_view view, uint16_t m
     return period_at(registry, view, machine, time, machine_keep).us;
 }
 
-int64_t
+static int64_t
 period_delay(int64_t period_us)
 {
     const int64_t day_us = INT64_C(24) * 60 * 60 * 1000 * 1000;

@@ -39,6 +39,7 @@ static const struct field insufficient[] = {TEXT(resource),
 static const struct field invalid_machine[] = {
     F("line", FIELD_NATURAL_32, line), F("column", FIELD_NATURAL_32, column), TEXT(why), REASON};
 static const struct field position_lost[] = {NATURAL(epoch), NATURAL(first_seq), NATURAL(high_seq)};
+static const struct field needs_consent[] = {TEXT(kind), TEXT(why)};
 static const struct field not_leader[] = {TEXT(leader)};
 static const struct field unavailable[] = {
     OPTIONAL("retry_after_ms", FIELD_NATURAL_32, retry_after_ms, has_retry_after_ms), REASON};
@@ -69,6 +70,7 @@ static const struct {
     {QO_INSUFFICIENT, TABLE(insufficient)},
     {QO_INVALID_MACHINE, TABLE(invalid_machine)},
     {QO_POSITION_LOST, TABLE(position_lost)},
+    {QO_NEEDS_CONSENT, TABLE(needs_consent)},
     {QO_NOT_LEADER, TABLE(not_leader)},
     {QO_UNAVAILABLE, TABLE(unavailable)},
     {QO_OVERLOADED, TABLE(overloaded)},
@@ -360,6 +362,10 @@ failure_sentence(const struct wire_failure *f, char *out, size_t size)
         return snprintf(out, size,
                         "The feed no longer has this position: epoch %llu begins at seq %llu.",
                         (unsigned long long)f->epoch, (unsigned long long)f->first_seq);
+    case QO_NEEDS_CONSENT:
+        return snprintf(out, size, "This needs `accept` with the hazard `%.*s`: %.*s.",
+                        SHOWN(f->kind, "?"), (int)wire_cut_text(f->why, QO_ERROR_MESSAGE_MAX).size,
+                        f->why.data == NULL ? "" : (const char *)f->why.data);
     case QO_NOT_LEADER:
         return snprintf(out, size, "This node is not the leader; the leader is %.*s.",
                         SHOWN(f->leader, "unknown"));

@@ -511,18 +511,6 @@ machines_call(struct exchange *exchange, exchange_fn answer)
     return exchange_call(exchange, &request, answer);
 }
 
-enum MHD_Result
-machine_put(struct exchange *exchange)
-{
-    size_t size = exchange->body.size;
-    /* Needed for an empty body: if `source_size` is 0, libquorder reads `source` up to a NUL. */
-    buf_put_u8(&exchange->body, 0);
-    struct qo_request request = {.method = QO_METHOD_MACHINE_PUT,
-                                 .source = (const char *)exchange->body.data,
-                                 .source_size = size};
-    return exchange_call(exchange, &request, named_answer);
-}
-
 /* Adds the keys that a program needs to show the orders of earlier versions. Omits empty lists. */
 static void
 add_earlier_versions(json_t *outline, const struct exchange *exchange)

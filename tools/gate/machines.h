@@ -50,7 +50,6 @@ bool machines_has_unknown_names(struct exchange *exchange);
 /* Returns an attribute as the outline describes it. */
 json_t *machine_describe_attribute(const struct machine *machine, uint16_t index);
 
-enum MHD_Result machine_put(struct exchange *exchange);
 enum MHD_Result machine_get(struct exchange *exchange);
 enum MHD_Result machine_picture(struct exchange *exchange);
 

@@ -181,7 +181,6 @@ const struct route routes[] = {
      .path = "/machines",
      .name = "putMachine",
      .calls = WIRE_MACHINE_PUT,
-     .begin = machine_put,
      .yaml = true,
      .type = "MachinePut",
      .about = "Store a definition, in YAML."},

@@ -11,14 +11,15 @@ from to_java import JAVA, javadoc
 # Each class has the methods from which its parameters come, and these parameters. `*` is all optional ones
 # except those of every method. The files have further, hand-written setters.
 CLASSES = {
-    "AmendOptions": ("order.amend", "state attributes machine_version expect_version request_id trace actor"),
+    "AmendOptions": ("order.amend",
+                     "state attributes machine_version expect_version request_id trace actor accept"),
     "BatchOptions": ("order.batch", "atomic request_id trace"),
     "ConsumerConfig": ("consumer.put", "*"),
     "CountOptions": ("order.count", "match consistency min_seq"),
     "FeedOptions": ("feed.subscribe", "from_seq machines states ids shards skip_imported resources"),
     "ForgetOptions": ("order.forget", "actor spellings dry_run"),
     "HistoryOptions": ("order.history", "from_version descending consistency min_seq"),
-    "HoldOptions": ("keep.hold", "seq machine"),
+    "HoldOptions": ("keep.hold", "seq machine accept"),
     "ListOptions": ("order.list", "state states match entered_after entered_before by at_least below prefix "
                                   "descending consistency min_seq"),
     "ReadOptions": ("order.get", "consistency min_seq as_of"),

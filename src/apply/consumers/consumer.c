@@ -290,11 +290,18 @@ drop_matched(const struct consumer *consumer)
 }
 
 static void
-put_consumer(struct apply *apply, const struct consumer_command *command,
+put_consumer(struct apply *apply, const struct consumer_command *command, bool refuses_hazard,
              struct command_result *result, struct consumer_result *put)
 {
     struct consumer consumer;
     put->created = !consumer_load(apply, command->name, &consumer);
+    const struct hazard *hazard = refuses_hazard && !put->created
+                                      ? consumer_find_lost_filter(&consumer, command->filters)
+                                      : NULL;
+    if (hazard != NULL) {
+        consumer_refuse(apply, QO_NEEDS_CONSENT, NULL, result)->hazards = hazard;
+        return;
+    }
     if (put->created && !create_consumer(&consumer, command, result)) {
         return;
     }
@@ -550,7 +557,7 @@ consumer_execute(struct apply *apply, uint32_t number, const struct prepared_com
     apply->consumer_digest = 0;
     result->consumer = done;
     if (command.action == CONSUMER_PUT) {
-        put_consumer(apply, &command, result, done);
+        put_consumer(apply, &command, prepared->command.refuses_hazard, result, done);
     } else if (!consumer_load(apply, command.name, &consumer)) {
         (void)consumer_refuse(apply, QO_NOT_FOUND, "consumer", result);
     } else {

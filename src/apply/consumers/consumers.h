@@ -70,6 +70,10 @@ void consumer_stop(struct consumer *consumer, struct bytes reason);
 
 struct bytes consumer_filters_load(const struct consumer *consumer);
 struct consumer_filters consumer_filters_of(const struct consumer *consumer, struct bytes encoded);
+/* Returns the hazard if the `encoded` filters omit one that the consumer has, and otherwise NULL.
+ */
+const struct hazard *consumer_find_lost_filter(const struct consumer *consumer,
+                                               struct bytes encoded);
 /* Reports whether the event passes all filters. `match` is compared with the order as it is now. */
 bool consumer_selects(const struct consumer *consumer, const struct consumer_filters *filters,
                       const struct event_record *event);

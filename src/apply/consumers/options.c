@@ -1,5 +1,7 @@
 /* The filters, options and secret versions of a consumer: see consumers.h. Thread: state. */
+#include "apply/hazards.h"
 #include "common/assert.h"
+#include "common/attributes.h"
 #include "consumers/consumers.h"
 #include "orders/orders.h"
 
@@ -24,6 +26,34 @@ consumer_filters_of(const struct consumer *consumer, struct bytes encoded)
                  BYTES_FORMAT(consumer->name));
     }
     return filters;
+}
+
+const struct hazard *
+consumer_find_lost_filter(const struct consumer *consumer, struct bytes encoded)
+{
+    static const char harm[] = "so the consumer would receive more events: repeat the filter";
+    const struct consumer_filters old =
+        consumer_filters_of(consumer, consumer_filters_load(consumer));
+    const struct consumer_filters now = consumer_filters_of(consumer, encoded);
+    struct arena *arena = consumer->apply->results;
+    struct attribute matched, same;
+    for (struct attributes_iterator match = attributes_begin(old.match);
+         attributes_next(&match, &matched);) {
+        if (!attributes_find(now.match, matched.name, &same)) {
+            return hazard_new(arena, HAZARD_FILTER, "this removes `%.*s` from `match`, %s",
+                              BYTES_FORMAT(matched.name), harm);
+        }
+    }
+    const char *lost = old.machines.present && !now.machines.present     ? "machines"
+                       : old.states.present && !now.states.present       ? "states"
+                       : old.events.present && !now.events.present       ? "events"
+                       : old.enters.present && !now.enters.present       ? "enters"
+                       : old.resources.present && !now.resources.present ? "resources"
+                       : old.skip_imported && !now.skip_imported         ? "skip_imported"
+                                                                         : NULL;
+    return lost == NULL
+               ? NULL
+               : hazard_new(arena, HAZARD_FILTER, "this removes the filter `%s`, %s", lost, harm);
 }
 
 /* Reports whether the event's order still exists and passes `match`. */

@@ -89,8 +89,10 @@ void
 refusal_keep(struct apply *apply, const struct operation *operation, struct bytes request_id,
              const struct outcome *outcome)
 {
-    /* The orders that a migration leaves would displace all refusals of applications. */
-    if (apply->applied.level < FEATURE_STORED_REFUSALS || operation->kind == OPERATION_MIGRATE) {
+    /* The orders that a migration leaves would displace all refusals of applications. A hazard
+     * is a question to an operator, and its message is never stored. */
+    if (apply->applied.level < FEATURE_STORED_REFUSALS || operation->kind == OPERATION_MIGRATE ||
+        outcome->error == QO_NEEDS_CONSENT) {
         return;
     }
     struct bytes event = operation->kind == OPERATION_CREATE  ? bytes_text("create")

@@ -12,6 +12,7 @@
  * Orders are deleted after all other commands of the entry. The store keeps the record of a deleted
  * order until the results of the entry are written. So if the order were deleted earlier, a later
  * command of the same entry would still find it there. */
+#include "apply/hazards.h"
 #include "apply/personal.h"
 #include "common/assert.h"
 #include "common/level.h"
@@ -85,6 +86,12 @@ is_move(const struct store_hold *before, const struct store_hold *after)
            before->machine == after->machine && before->seq <= after->seq;
 }
 
+static bool
+drops_a_machine(const struct store_hold *before, const struct store_hold *after)
+{
+    return after->one_machine && (!before->one_machine || before->machine != after->machine);
+}
+
 static void
 put_hold(struct apply *apply, uint32_t number, const struct keep *command,
          struct command_result *result)
@@ -96,6 +103,16 @@ put_hold(struct apply *apply, uint32_t number, const struct keep *command,
     if (!find_hold_machine(apply, command, &hold)) {
         refuse_keep(apply, number, result,
                     (struct outcome){.error = QO_NOT_FOUND, .what = "machine"});
+        return;
+    }
+    if (known && command->refuses_hazard && drops_a_machine(&keep->holds[at], &hold)) {
+        const struct hazard *hazard =
+            hazard_new(apply->results, HAZARD_HOLD,
+                       "the hold `%.*s` exists, and would no longer cover any machine but `%.*s`: "
+                       "use another name",
+                       BYTES_FORMAT(command->name), BYTES_FORMAT(command->machine));
+        refuse_keep(apply, number, result,
+                    (struct outcome){.error = QO_NEEDS_CONSENT, .hazards = hazard});
         return;
     }
     uint64_t first = first_complete(keep, &hold);

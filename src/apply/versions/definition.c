@@ -59,7 +59,7 @@ apply_admits_definition(const struct registry *registry, uint32_t level, struct 
                              "`."
             : version < next ? "This version exists with different content. A change needs a new "
                                "version: write `version: %" PRIu32 "`."
-                             : "Versions must be consecutive: write `version: %" PRIu32 "`.",
+                             : APPLY_VERSION_GAP_WHY,
             next);
         return false;
     }

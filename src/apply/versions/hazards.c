@@ -3,6 +3,7 @@
 
 #include "common/arena.h"
 #include "common/attributes.h"
+#include "machine/changes.h"
 #include "machine/lineage.h"
 
 #include <inttypes.h>
@@ -36,6 +37,19 @@ uint32_t
 hazards_allowed_by(uint32_t accepted)
 {
     return (accepted & 1U << HAZARD_ENTERS) != 0 ? accepted | 1U << HAZARD_RULES : accepted;
+}
+
+const struct hazard *
+hazard_new(struct arena *arena, enum hazard_kind kind, const char *format, ...)
+{
+    char text[HAZARD_MESSAGE_SIZE];
+    struct hazards hazards = {.arena = arena};
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    hazards_add(&hazards, kind, "%s", text);
+    return hazards.first;
 }
 
 void
@@ -165,6 +179,58 @@ hazards_put_names(struct buf *out, uint32_t kinds)
         if ((kinds >> kind & 1U) != 0) {
             buf_format(out, "%s%s", separator, hazard_name(kind));
             separator = ",";
+        }
+    }
+}
+
+bool
+period_is_shorter(int64_t period_us, int64_t before_us)
+{
+    return period_us > 0 && (before_us == 0 || period_us < before_us);
+}
+
+static void
+add_shorter_period(struct hazards *hazards, const struct machine *from, const struct machine *to,
+                   int64_t (*declared)(const struct machine *machine, struct bytes *text_out),
+                   const char *harm)
+{
+    struct bytes old, now;
+    int64_t old_us = declared(from, &old);
+    if (period_is_shorter(declared(to, &now), old_us)) {
+        hazards_add(hazards, HAZARD_RETENTION,
+                    "version %u of `%.*s` %s after %.*s%s%.*s, also for existing orders",
+                    machine_version(to), BYTES_FORMAT(machine_name(to)), harm, BYTES_FORMAT(now),
+                    old_us == 0 ? "" : " instead of ",
+                    BYTES_FORMAT(old_us == 0 ? bytes_text("") : old));
+    }
+}
+
+void
+hazards_of_upload(struct hazards *hazards, const struct machine *from, const struct machine *to)
+{
+    add_shorter_period(hazards, from, to, machine_keep, "removes data");
+    add_shorter_period(hazards, from, to, machine_forget, "erases personal data");
+    if (changes_affect_owners(from, to)) {
+        hazards_add(
+            hazards, HAZARD_OWNERS,
+            "version %u of `%.*s` changes `owners`, and so who may see and change existing orders",
+            machine_version(to), BYTES_FORMAT(machine_name(to)));
+    }
+}
+
+void
+hazards_of_source(struct hazards *hazards, struct bytes place,
+                  const struct machine_findings *findings)
+{
+    static const enum hazard_kind kinds[MACHINE_HARMS] = {[MACHINE_STUCK] = HAZARD_STUCK,
+                                                          [MACHINE_STALE] = HAZARD_STALE,
+                                                          [MACHINE_MINUTES] = HAZARD_MINUTES,
+                                                          [MACHINE_SPENDS] = HAZARD_SPENDS};
+    for (enum machine_harm harm = 0; harm < MACHINE_HARMS; harm++) {
+        const struct machine_error *found = &findings->harms[harm];
+        if (found->line != 0) {
+            hazards_add(hazards, kinds[harm], "%.*s%u: %s", BYTES_FORMAT(place), found->line,
+                        found->why);
         }
     }
 }

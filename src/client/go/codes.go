@@ -37,6 +37,8 @@ const (
 	ErrInvalidMachine Code = "invalid_machine"
 	// The feed no longer has this position: the cluster was restored, or the events were removed.
 	ErrPositionLost Code = "position_lost"
+	// The request would do harm that its parameter `accept` does not name.
+	ErrNeedsConsent Code = "needs_consent"
 )
 
 // Codes with the outcome [ErrFailed].

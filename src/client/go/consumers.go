@@ -41,12 +41,13 @@ type ConsumerConfig struct {
 }
 
 // PutConsumer creates a consumer, or replaces its whole definition. It never moves its position.
-func (c *Client) PutConsumer(ctx context.Context, config ConsumerConfig) (ConsumerChange, error) {
+// It accepts [WithAccept].
+func (c *Client) PutConsumer(ctx context.Context, config ConsumerConfig, options ...Option) (ConsumerChange, error) {
 	definition, err := convert[map[string]any](config)
 	if err != nil {
 		return ConsumerChange{}, badRequest("match", "`match` is invalid: %v.", err)
 	}
-	return fetch[ConsumerChange](ctx, c, "consumer.put", paramsOf(definition))
+	return fetch[ConsumerChange](ctx, c, "consumer.put", newParams(options, paramsOf(definition)...))
 }
 
 // Consumers returns all consumers.

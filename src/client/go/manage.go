@@ -7,9 +7,10 @@ import (
 	"slices"
 )
 
-// PutMachine stores a definition in YAML. Storing the same definition again changes nothing.
-func (c *Client) PutMachine(ctx context.Context, source string) (Machine, error) {
-	return fetch[Machine](ctx, c, "machine.put", params{{"source", source}})
+// PutMachine stores a definition in YAML. Storing the same definition again changes nothing. It
+// accepts [WithAccept].
+func (c *Client) PutMachine(ctx context.Context, source string, options ...Option) (Machine, error) {
+	return fetch[Machine](ctx, c, "machine.put", newParams(options, Option{"source", source}))
 }
 
 // GetMachine returns a definition with its source. Version 0 is the latest one.
@@ -109,9 +110,9 @@ func (c *Client) Forgotten(ctx context.Context, options ...Option) iter.Seq2[str
 }
 
 // PutHold creates or replaces a hold, and returns the seq after which all events are kept. With
-// Seq 0, it keeps all events that exist.
-func (c *Client) PutHold(ctx context.Context, hold Hold) (seq int64, err error) {
-	p := newParams(nil, Option{"name", hold.Name}, unlessEmpty("seq", hold.Seq), unlessEmpty("machine", hold.Machine))
+// Seq 0, it keeps all events that exist. It accepts [WithAccept].
+func (c *Client) PutHold(ctx context.Context, hold Hold, options ...Option) (seq int64, err error) {
+	p := newParams(options, Option{"name", hold.Name}, unlessEmpty("seq", hold.Seq), unlessEmpty("machine", hold.Machine))
 	result, err := fetch[Hold](ctx, c, "keep.hold", p)
 	return result.Seq, err
 }

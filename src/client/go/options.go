@@ -67,6 +67,9 @@ func WithExpectCapacity(capacity int64) Option { return Option{"expect_capacity"
 // WithState sets the state to which [Client.Amend] moves an order.
 func WithState(state string) Option { return Option{"state", state} }
 
+// WithAccept lets a change proceed despite these hazards, which [ErrNeedsConsent] names.
+func WithAccept(kinds ...string) Option { return Option{"accept", append([]string{}, kinds...)} }
+
 // WithDryRun returns the result of forgetting, but erases nothing.
 func WithDryRun() Option { return Option{"dry_run", true} }
 

@@ -40,7 +40,8 @@ func (c *Client) Send(ctx context.Context, id, event string, attributes Attribut
 }
 
 // Amend corrects an order manually, without an event of its machine. It accepts [WithState],
-// [WithMachineVersion], [WithExpectVersion], [WithRequestID], [WithActor] and [WithTrace].
+// [WithMachineVersion], [WithExpectVersion], [WithRequestID], [WithActor], [WithTrace] and
+// [WithAccept].
 func (c *Client) Amend(ctx context.Context, id, reason string, attributes Attributes, options ...Option) (Receipt, error) {
 	p := newParams(options, Option{"id", id}, Option{"reason", reason}, withAttributes(attributes))
 	if p.get("dry_run") != nil {

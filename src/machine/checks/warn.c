@@ -18,12 +18,11 @@ warn_of_timeout(struct draft *draft, const struct draft_edge *edge,
                                             held_after(draft, edge->rule, kept[edge->from]));
     for (uint16_t i = 0; i < draft->attributes.count; i++) {
         if (set_contains(&lost, i)) {
-            (void)DRAFT_WARNING(draft, draft->state_nodes[edge->from].timeout_events[0],
-                                "this timeout has no effect on an order that has lost `%s`, which "
-                                "`%s` must have: add it to `has` of `%s`",
-                                CHECK_NAME(draft, attributes, i),
-                                CHECK_NAME(draft, states, edge->to),
-                                CHECK_NAME(draft, states, edge->from));
+            DRAFT_HARM(draft, draft->state_nodes[edge->from].timeout_events[0], MACHINE_STUCK,
+                       "this timeout has no effect on an order that has lost `%s`, which "
+                       "`%s` must have: add it to `has` of `%s`",
+                       CHECK_NAME(draft, attributes, i), CHECK_NAME(draft, states, edge->to),
+                       CHECK_NAME(draft, states, edge->from));
         }
     }
 }

@@ -160,13 +160,13 @@ warn_of_stale(struct draft *draft, const struct draft_edge *edge, struct attribu
         const struct definition_attribute *attribute = &draft->definition.attributes[i];
         /* A value that cannot be removed is a setting of the order, such as its price. */
         if (set_contains(&stale, i) && !attribute->required && !attribute->immutable) {
-            (void)DRAFT_WARNING(
-                draft, accepts,
-                "if `%s` omits `%s`, the value of an earlier event is counted "
-                "again: require it%s",
-                CHECK_NAME(draft, events, edge->event), CHECK_NAME(draft, attributes, i),
-                can_reset(&draft->definition, i) ? ", or `set` it to nil wherever it is counted"
-                                                 : "");
+            DRAFT_HARM(draft, accepts, MACHINE_STALE,
+                       "if `%s` omits `%s`, the value of an earlier event is counted "
+                       "again: require it%s",
+                       CHECK_NAME(draft, events, edge->event), CHECK_NAME(draft, attributes, i),
+                       can_reset(&draft->definition, i)
+                           ? ", or `set` it to nil wherever it is counted"
+                           : "");
         }
     }
 }

@@ -135,5 +135,7 @@ void draft_finish(struct draft *draft);
     findings_error((draft)->source, (node)->at, (draft)->findings, __VA_ARGS__)
 #define DRAFT_WARNING(draft, node, ...)                                                            \
     findings_warning((draft)->source, (node)->at, (draft)->findings, __VA_ARGS__)
+#define DRAFT_HARM(draft, node, harm, ...)                                                         \
+    findings_harm((draft)->source, (node)->at, (draft)->findings, harm, __VA_ARGS__)
 
 #endif

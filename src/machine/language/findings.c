@@ -115,6 +115,23 @@ findings_error(struct bytes source, size_t at, struct machine_findings *findings
     return false;
 }
 
+void
+findings_harm(struct bytes source, size_t at, struct machine_findings *findings,
+              enum machine_harm harm, const char *format, ...)
+{
+    struct machine_error *first = &findings->harms[harm];
+    va_list arguments;
+    if (first->line == 0) {
+        va_start(arguments, format);
+        write_why(first, format, arguments);
+        va_end(arguments);
+        source_locate(source, at, &first->line, &first->column);
+    }
+    va_start(arguments, format);
+    add_finding(source, at, findings, true, format, arguments);
+    va_end(arguments);
+}
+
 bool
 findings_warning(struct bytes source, size_t at, struct machine_findings *findings,
                  const char *format, ...)

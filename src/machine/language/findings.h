@@ -21,6 +21,11 @@ bool findings_error(struct bytes source, size_t at, struct machine_findings *fin
 bool findings_warning(struct bytes source, size_t at, struct machine_findings *findings,
                       const char *format, ...) __attribute__((format(printf, 4, 5)));
 
+/* Adds a warning about a harm. */
+void findings_harm(struct bytes source, size_t at, struct machine_findings *findings,
+                   enum machine_harm harm, const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
+
 /* Reports whether findings_error() would ignore an error at this offset. A source can have tens of
  * thousands of errors, so call this before a slow search for the details of a message. */
 bool findings_omits_error(const struct machine_findings *findings, size_t at);

@@ -62,10 +62,10 @@ read_period(struct draft *draft, struct pair pair, const char *example, struct b
     }
     const struct bytes text = *text_out = pair.value->text;
     if (text.data[text.size - 1] == 'm') {
-        (void)DRAFT_WARNING(draft, pair.value,
-                            "`%s: %s` is in minutes, not months: give months in days, or write "
-                            "`%llds` if you mean minutes",
-                            QUOTE(pair.key->text), QUOTE(text), (long long)(*us_out / KEEP_US_MIN));
+        DRAFT_HARM(draft, pair.value, MACHINE_MINUTES,
+                   "`%s: %s` is in minutes, not months: give months in days, or write "
+                   "`%llds` if you mean minutes",
+                   QUOTE(pair.key->text), QUOTE(text), (long long)(*us_out / KEEP_US_MIN));
     }
 }
 

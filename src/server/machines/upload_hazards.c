@@ -9,12 +9,6 @@
 #include "machine/owners.h"
 #include "store/keep.h"
 
-static bool
-is_shorter(int64_t period_us, int64_t before_us)
-{
-    return period_us > 0 && (before_us == 0 || period_us < before_us);
-}
-
 /* Lists all personal attributes, or only those that the upload makes personal. */
 static void
 list_erased(struct upload *upload, const struct registry *registry, bool only_new)
@@ -50,13 +44,13 @@ upload_begin(struct upload *upload, struct store_view *view, const struct defini
     int64_t keep_us = machine_keep(target, &text);
     int64_t forget_us = machine_forget(target, &text);
     *upload = (struct upload){.stored = stored, .target = target};
-    if (is_shorter(keep_us, machine_keep(before, &text))) {
+    if (period_is_shorter(keep_us, machine_keep(before, &text))) {
         upload->removed_before = keep_find_time(view, first, now - keep_us, &oldest);
     }
     if (forget_us > 0) {
         upload->forgotten_before = keep_find_time(view, first, now - forget_us, &oldest);
         list_erased(upload, store_registry(store_view_store(view)),
-                    !is_shorter(forget_us, machine_forget(before, &text)));
+                    !period_is_shorter(forget_us, machine_forget(before, &text)));
     }
 
     /* An index stays when a later version no longer declares it. */

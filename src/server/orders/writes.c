@@ -43,7 +43,7 @@ write_operations(struct node *node, struct request *request, const struct wire_r
     struct operation *operations = arena_alloc(&node->arena, sizeof *operations * count);
     struct command *commands = arena_alloc(&node->arena, sizeof *commands * count);
     for (uint32_t i = 0; i < count; i++) {
-        operations[i] = render_operation(&wire->operations[i]);
+        operations[i] = write_operation(node, &wire->operations[i]);
         commands[i] = (struct command){
             .kind = COMMAND_GROUP,
             .dry_run = wire->dry_run,
@@ -239,7 +239,7 @@ write_batch(struct node *node, struct request *request, const struct wire_reques
                               .atomic = true,
                               .request_id = wire->request_id,
                               .trace = wire->trace};
-    write_operations_into(&command, wire, &node->arena);
+    write_operations_into(node, &command, wire);
     request->handler = &atomic;
     write_commands(node, request, &command, 1);
 }

@@ -2,6 +2,7 @@
 #ifndef SERVER_REQUESTS_WRITES_H
 #define SERVER_REQUESTS_WRITES_H
 
+#include "apply/hazards.h"
 #include "node.h"
 #include "render/render.h"
 #include "requests/request.h"
@@ -14,9 +15,15 @@ void write_commands(struct node *node, struct request *request, const struct com
  * request. */
 void write_refused(struct node *node, struct request *request, const struct command_result *result,
                    int operation);
-/* Sets the operations of `command` and the digest of their content. They borrow from `wire`. */
-void write_operations_into(struct command *command, const struct wire_request *wire,
-                           struct arena *arena);
+/* Returns those of the hazards `kinds` that must prevent a command, one bit for each. */
+uint32_t write_refused_hazards(const struct node *node, uint32_t kinds,
+                               const struct wire_names *accept);
+/* Converts an operation, which borrows from `wire`. */
+struct operation write_operation(const struct node *node, const struct wire_operation *wire);
+/* Sets the operations of `command` and the digest of their content. They borrow from `wire`, and
+ * from the node's arena. */
+void write_operations_into(struct node *node, struct command *command,
+                           const struct wire_request *wire);
 /* A `put_result` (handler.h) for the methods whose result has only the key `changed`. */
 void write_put_changed(struct buf *out, const struct command_result *result);
 

@@ -107,11 +107,14 @@ HANDLER(WIRE_KEEP_STATUS) = {.read = read_keep_status};
 static void
 write_hold(struct node *node, struct request *request, const struct wire_request *wire)
 {
-    const struct keep keep = {.action = (uint8_t)request->handler->action,
-                              .name = wire->name,
-                              .machine = wire->machine,
-                              .has_seq = wire->has_seq,
-                              .seq = wire->seq};
+    const struct keep keep = {
+        .action = (uint8_t)request->handler->action,
+        .name = wire->name,
+        .machine = wire->machine,
+        .has_seq = wire->has_seq,
+        .seq = wire->seq,
+        .refuses_hazard = request->handler->action == KEEP_HOLD &&
+                          write_refused_hazards(node, 1U << HAZARD_HOLD, &wire->accept) != 0};
     write_commands(node, request, &(struct command){.kind = COMMAND_KEEP, .keep = &keep}, 1);
 }
 

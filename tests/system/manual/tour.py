@@ -253,7 +253,7 @@ class Tour:
         self.show("audit.read", limit=2)
         self.call("audit.read")
         source = (MACHINES / "payment.yaml").read_text().replace("version: 1", "version: 2")
-        self.call("machine.put", source=source + "owners: {guest: {is: id}}")
+        self.call("machine.put", source=source + "owners: {guest: {is: id}}", accept=["owners"])
         self.call("access.put", name="anna", roles=["guest"])
         self.call("hello", token="a token")
 

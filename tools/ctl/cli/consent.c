@@ -1,6 +1,7 @@
 /* See consent.h. Thread: main. */
 #include "cli/consent.h"
 
+#include "calls.h"
 #include "tools/text.h"
 
 #include <stdio.h>
@@ -29,6 +30,14 @@ consent_read(const struct ctl *ctl, uint32_t known, uint32_t *accepted_out)
     return true;
 }
 
+static void
+put_hazard(struct buf *out, const char *kind, struct bytes message)
+{
+    buf_format(out, "%-10s ", kind);
+    text_show(out, message);
+    buf_format(out, "\n");
+}
+
 int
 consent_check(const struct hazards *found, uint32_t accepted)
 {
@@ -39,9 +48,7 @@ consent_check(const struct hazards *found, uint32_t accepted)
     }
     for (const struct hazard *hazard = found->first; hazard != NULL; hazard = hazard->next) {
         if ((missing >> hazard->kind & 1U) != 0) {
-            buf_format(&text, "%-10s ", hazard_name(hazard->kind));
-            text_show(&text, hazard->message);
-            buf_format(&text, "\n");
+            put_hazard(&text, hazard_name(hazard->kind), hazard->message);
         }
     }
     buf_format(&text, "Nothing was changed. If you intend this, add --accept ");
@@ -50,4 +57,34 @@ consent_check(const struct hazards *found, uint32_t accepted)
     fprintf(stderr, "%.*s\n", BYTES_FORMAT(buf_bytes(&text)));
     buf_free(&text);
     return EXIT_REFUSED;
+}
+
+struct qo_result *
+consent_call(struct ctl *ctl, struct qo_request *request, uint32_t accepted)
+{
+    /* `accept` is sent only on demand, because a member of the last release rejects it. */
+    struct qo_result *result = ctl_call(ctl, request);
+    if (result == NULL || qo_result_code(result) != QO_CODE_NEEDS_CONSENT || accepted == 0) {
+        return result;
+    }
+    const char *names[HAZARD_KINDS];
+    size_t count = 0;
+    for (enum hazard_kind kind = 0; kind < HAZARD_KINDS; kind++) {
+        if ((accepted >> kind & 1U) != 0) {
+            names[count++] = hazard_name(kind);
+        }
+    }
+    qo_result_free(result);
+    (void)qo_request_set_texts(request, "accept", names, count);
+    return ctl_call(ctl, request);
+}
+
+void
+consent_print_refusal(const struct ctl *ctl, const struct qo_failure *failure)
+{
+    struct buf text = {0};
+    put_hazard(&text, failure->kind, bytes_text(failure->why));
+    fprintf(stderr, "%.*s%sIf you intend this, add --accept %s\n", BYTES_FORMAT(buf_bytes(&text)),
+            ctl->has_changed ? "" : "Nothing was changed. ", failure->kind);
+    buf_free(&text);
 }

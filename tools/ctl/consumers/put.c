@@ -6,6 +6,7 @@
 
 #include "calls.h"
 #include "cli/attributes.h"
+#include "cli/consent.h"
 #include "cli/delays.h"
 #include "cli/failures.h"
 #include "cli/previous.h"
@@ -16,6 +17,12 @@
 #include "tools/results.h"
 
 /* -- Options --------------------------------------------------------------------------------- */
+
+static int
+count_settings(const struct ctl *ctl)
+{
+    return ctl->given_count - ctl->given[KEY_ACCEPT];
+}
 
 static json_t *
 trimmed(const char *text, size_t size)
@@ -188,18 +195,6 @@ set_next_secret(const json_t *stored, struct qo_request *request)
                                  json_integer_at(stored, "secret_version") + 1);
 }
 
-static bool
-has_match_option(const struct ctl *ctl, const char *name)
-{
-    for (uint32_t i = 0; i < ctl->matches_count; i++) {
-        const char *match = ctl->matches[i];
-        if (bytes_equal(bytes_make(match, strcspn(match, ":=")), bytes_text(name))) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Prints the settings that the command has replaced, and returns whether there were any. It reads
  * the consumer again, because the node decides the defaults, and which headers stay. */
 static bool
@@ -219,7 +214,12 @@ static int
 send_definition(struct ctl *ctl, struct qo_request *request, enum put_outcome *outcome_out)
 {
     static const char *const keys[] = {"created", "changed", NULL};
-    struct qo_result *result = ctl_call(ctl, request);
+    uint32_t accepted = 0;
+    *outcome_out = PUT_UNCHANGED;
+    if (!consent_read(ctl, 1U << HAZARD_FILTER, &accepted)) {
+        return EXIT_USAGE;
+    }
+    struct qo_result *result = consent_call(ctl, request, accepted);
     struct qo_value created = {0}, changed = {0};
     int status = consumer_print_result(ctl, result, keys);
     if (status == EXIT_OK) {
@@ -292,25 +292,6 @@ copy_settings(const struct ctl *ctl, const json_t *stored, int64_t shards,
     if (ctl->given[KEY_NEW_SECRET]) {
         set_next_secret(stored, request);
     }
-}
-
-/* Rejects a --match that omits a stored attribute, such as the one that selects a tenant. */
-static bool
-repeats_stored_match(const struct ctl *ctl, const json_t *stored)
-{
-    const char *name = NULL;
-    json_t *value = NULL;
-    json_object_foreach(json_object_get(stored, "match"), name, value)
-    {
-        if (ctl->matches_count > 0 && !has_match_option(ctl, name)) {
-            fprintf(stderr,
-                    "quorderctl: the consumer also matches `%s`; give --match for it too, or drop "
-                    "it by replacing the whole definition with `consumer put`.\n",
-                    name);
-            return false;
-        }
-    }
-    return true;
 }
 
 /* The values get their types from the machines that the consumer selects after the update. */
@@ -434,8 +415,7 @@ update_stored(struct ctl *ctl, struct qo_request *request)
     }
     if (status == EXIT_OK) {
         copy_settings(ctl, stored, shards, request);
-        status = merge_headers(ctl, stored, request) && repeats_stored_match(ctl, stored) &&
-                         update_match(ctl, stored, request)
+        status = merge_headers(ctl, stored, request) && update_match(ctl, stored, request)
                      ? send_definition(ctl, request, &outcome)
                      : EXIT_USAGE;
     }
@@ -453,7 +433,7 @@ update_stored(struct ctl *ctl, struct qo_request *request)
 int
 run_consumer_update(struct ctl *ctl)
 {
-    if (ctl->given_count == 0) {
+    if (count_settings(ctl) == 0) {
         fprintf(stderr,
                 "quorderctl: consumer update requires a setting, such as --concurrency 8.\n");
         return EXIT_USAGE;
@@ -501,7 +481,7 @@ replace_stored(struct ctl *ctl, struct qo_request *request)
 int
 run_consumer_put(struct ctl *ctl)
 {
-    if (ctl->given[KEY_NEW_SECRET] && ctl->given_count == 1) {
+    if (ctl->given[KEY_NEW_SECRET] && count_settings(ctl) == 1) {
         return run_consumer_update(ctl);
     }
     struct qo_request *request = consumer_request(ctl, "consumer.put", QO_EFFECT_WRITE);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "calls.h"
+#include "cli/consent.h"
 #include "cli/failures.h"
 #include "cli/output.h"
 #include "cli/previous.h"
@@ -117,12 +118,14 @@ int
 run_keep_hold(struct ctl *ctl)
 {
     uint64_t seq = 0;
+    uint32_t accepted = 0;
     bool has_seq = ctl->arguments_count > 1;
     if (ctl->machines_count > 1) {
         fprintf(stderr, "quorderctl: a hold covers one machine or all of them.\n");
         return EXIT_USAGE;
     }
-    if (has_seq && !parse_natural("SEQ", ctl->arguments[1], 0, INT64_MAX, &seq)) {
+    if (!consent_read(ctl, 1U << HAZARD_HOLD, &accepted) ||
+        (has_seq && !parse_natural("SEQ", ctl->arguments[1], 0, INT64_MAX, &seq))) {
         return EXIT_USAGE;
     }
     struct qo_request *request = qo_request_new("keep.hold", QO_EFFECT_WRITE);
@@ -135,7 +138,7 @@ run_keep_hold(struct ctl *ctl)
     }
     struct qo_result *before = kept_fetch_holds(ctl);
     ctl->position_advice = "Nothing was changed. Omit SEQ to hold all remaining data.";
-    struct qo_result *result = ctl_call(ctl, request);
+    struct qo_result *result = consent_call(ctl, request, accepted);
     int status = ctl_check_result(ctl, result);
     if (status == EXIT_OK) {
         static const struct table_column columns[] = {{"KEEPS EVENTS AFTER", "seq", TABLE_PLAIN}};

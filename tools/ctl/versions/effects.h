@@ -32,6 +32,9 @@ void effects_free(struct effect_faults *faults);
 void effects_add_hazards(const struct effect_faults *faults, struct bytes machine,
                          struct hazards *hazards);
 
+/* Adds the hazards `effect` of all machines that involve a version that is not stored yet. */
+void effects_add_new_hazards(const struct effect_faults *faults, struct hazards *hazards);
+
 /* Returns a version whose live orders may cause an effect on `receiver`, directly or through other
  * machines, or NULL. */
 const struct machine *effects_find_live_sender(struct upload *upload,

@@ -51,6 +51,12 @@ bool upload_lists_name(const json_t *names, struct bytes name);
  * files, after upload_check(). */
 bool upload_is_last(const struct upload *upload, int index);
 
+/* Reports whether the file is later than the latest `stored` version, which may be NULL. */
+bool upload_is_new(const struct upload_file *file, const struct machine *stored);
+
+/* Adds the hazards that the file has by itself. */
+void upload_add_flaws(const struct upload_file *file, struct hazards *hazards);
+
 /* Adds the hazards `outdated` and `consumer`, and new roles of owners. */
 void upload_find_hazards(struct upload *upload, const struct machine *machine,
                          struct hazards *hazards);

@@ -205,3 +205,18 @@ upload_warn_of_migration(struct upload *upload, struct bytes machine, uint32_t v
     }
     arena_free(&arena);
 }
+
+bool
+upload_is_new(const struct upload_file *file, const struct machine *stored)
+{
+    return stored == NULL || machine_version(file->machine) > machine_version(stored);
+}
+
+void
+upload_add_flaws(const struct upload_file *file, struct hazards *hazards)
+{
+    struct buf place = {0};
+    buf_format(&place, "%s:", file->path);
+    hazards_of_source(hazards, buf_bytes(&place), &file->findings);
+    buf_free(&place);
+}

@@ -8,6 +8,7 @@
 #include "tools/json.h"
 #include "tools/results.h"
 #include "url.h"
+#include "wire/writer.h"
 
 /* -- Calling --------------------------------------------------------------------------------- */
 
@@ -89,6 +90,11 @@ named_call(struct exchange *exchange)
         if (!is_common && !is_default) {
             set_param(request, key, value, &raw);
         }
+    }
+    if (route->yaml) {
+        buf_clear(&raw);
+        wire_put_text(&raw, buf_bytes(&exchange->body));
+        (void)qo_request_set_raw(request, "source", raw.data, raw.size);
     }
     buf_free(&raw);
     enum MHD_Result queued = exchange_try(exchange, request, continue_named);

@@ -293,9 +293,9 @@ static const char *
 print_params(const struct route *route, bool required, const char *separator)
 {
     const struct wire_param *param = NULL;
-    for (uint32_t i = 0; !route->yaml && (param = route_param(route, i)) != NULL; i++) {
+    for (uint32_t i = 0; (param = route_param(route, i)) != NULL; i++) {
         if (route_requires(route, param) == required && !is_common(param) &&
-            !route_is_in_path(route, param)) {
+            !route_is_in_path(route, param) && !(route->yaml && param->type == WIRE_TYPE_SOURCE)) {
             printf("%s`%s`%s", separator, param->name, required ? "" : "?");
             separator = ", ";
         }
@@ -312,7 +312,7 @@ routes_print(const struct route *routes)
             route->calls != CALLS_NOTHING ? wire_method_name(route->calls) : bytes_text("");
         const char *quote = name.size > 0 ? "`" : "";
         printf("| `%s %s` | %s", route->method, route->path, route->yaml ? "the definition" : "");
-        (void)print_params(route, false, print_params(route, true, ""));
+        (void)print_params(route, false, print_params(route, true, route->yaml ? ", " : ""));
         printf(" | %s%.*s%s | %s |\n", quote, BYTES_FORMAT(name), quote, route->about);
     }
 }

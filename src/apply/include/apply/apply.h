@@ -134,7 +134,7 @@ struct outcome {
     struct bytes record;              /* COMMAND_TAKE, dry run: the order after the command */
     const struct tried_events *tried; /* dry run of a transition */
     /* An amendment or a migration: see apply/hazards.h. A migration that is refused without a
-     * hazard had nothing to do. */
+     * hazard had nothing to do. For needs_consent, the hazard that has prevented the command. */
     const struct hazard *hazards;
     /* invalid_transition: the machine's latest version, if the order's own one is too old for
      * the event. Otherwise 0. */

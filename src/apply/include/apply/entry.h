@@ -89,7 +89,8 @@ struct operation {
     /* LEVEL_8, for create: optional. A canonical list with a map for each kind of resources, from
      * names to the capacities that they must have. */
     struct bytes expect_capacity;
-    uint64_t undoes; /* LEVEL_10, for amend: see struct event_record. */
+    uint64_t undoes;     /* LEVEL_10, for amend: see struct event_record. */
+    bool refuses_hazard; /* LEVEL_14, for amend: HAZARD_STOCK prevents it. */
 };
 
 enum command_kind {
@@ -216,6 +217,7 @@ struct keep {
     uint32_t definition;
     /* LEVEL_6. KEEP_REMOVE: none of the removed events precedes this seq; 0 if that is unknown. */
     uint64_t from;
+    bool refuses_hazard; /* LEVEL_14. KEEP_HOLD: HAZARD_HOLD prevents it. */
 };
 
 /* A decoded command points to structs in the arena that was passed to entry_next(). */
@@ -259,6 +261,7 @@ struct command {
     const struct keep *keep;     /* COMMAND_KEEP */
     /* COMMAND_CONSUMER: see consumer_command_encode(). CONSUMER_DONE may also have operations. */
     struct bytes consumer;
+    bool refuses_hazard; /* LEVEL_14. CONSUMER_PUT: HAZARD_FILTER prevents it. */
     /* COMMAND_RESOURCE: sets the capacity of a resource. */
     struct bytes resource_kind, resource_name;
     int64_t capacity, expect_capacity;

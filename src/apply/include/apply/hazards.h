@@ -48,6 +48,8 @@ enum hazard_kind {
 /* Sets of kinds, with one bit for each. */
 #define HAZARDS_OF_MIGRATION ((1U << HAZARD_REFUSED) - 1)
 #define HAZARDS_OF_PLAN ((1U << HAZARD_FILTER) - 1)
+/* The kinds for which a node refuses machine.put. */
+#define HAZARDS_OF_PUT (1U << HAZARD_OWNERS | 1U << HAZARD_RETENTION | 1U << HAZARD_MINUTES)
 
 const char *hazard_name(enum hazard_kind kind);
 /* Returns HAZARD_KINDS for an unknown name. */
@@ -76,6 +78,22 @@ struct hazards {
  * report can show (QO_HAZARD_REASONS_MAX). */
 void hazards_add(struct hazards *hazards, enum hazard_kind kind, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+
+/* Returns a single hazard. */
+const struct hazard *hazard_new(struct arena *arena, enum hazard_kind kind, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* Compares two values of `keep` or `forget`, where 0 means forever. */
+bool period_is_shorter(int64_t period_us, int64_t before_us);
+
+/* Adds the hazards that the upload of `to`, the linked successor of `from`, has for any existing
+ * order. */
+void hazards_of_upload(struct hazards *hazards, const struct machine *from,
+                       const struct machine *to);
+
+/* Adds the harmful flaws of a definition. `place` precedes the number of their line. */
+void hazards_of_source(struct hazards *hazards, struct bytes place,
+                       const struct machine_findings *findings);
 
 /* An order before or after a change. */
 struct order_side {

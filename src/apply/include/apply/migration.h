@@ -10,10 +10,13 @@
 #ifndef APPLY_MIGRATION_H
 #define APPLY_MIGRATION_H
 
+#include <inttypes.h>
+
 #include "apply/apply.h"
 #include "apply/hazards.h"
 #include "machine/changes.h"
 
+#define APPLY_VERSION_GAP_WHY "Versions must be consecutive: write `version: %" PRIu32 "`."
 /* The error for a definition whose lineage_level() is above the cluster's level. */
 #define APPLY_EARLIER_NAMES_WHY                                                                    \
     "`migrate` has a name that the previous version does not have, which needs a higher cluster "  \

@@ -145,6 +145,7 @@ decode_failure(struct arena *arena, struct wire_reader *reader, bool *unknown_ef
         .order = decode_text(arena, from.order),
         .has_capacity = from.has_capacity,
         .capacity = from.capacity,
+        .kind = decode_text(arena, from.kind),
     };
     *unknown_effect_out = from.unknown_effect;
     return to;

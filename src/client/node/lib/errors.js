@@ -56,6 +56,7 @@ exports.ResourceTaken = kind('ResourceTaken', 207, 'resource_taken');
 exports.Insufficient = kind('Insufficient', 208, 'insufficient');
 exports.InvalidMachine = kind('InvalidMachine', 209, 'invalid_machine');
 exports.PositionLost = kind('PositionLost', 210, 'position_lost');
+exports.NeedsConsent = kind('NeedsConsent', 211, 'needs_consent');
 exports.NotLeader = kind('NotLeader', 300, 'not_leader');
 exports.Unavailable = kind('Unavailable', 301, 'unavailable');
 exports.UnknownOutcome = kind('UnknownOutcome', 302, 'unknown_outcome');

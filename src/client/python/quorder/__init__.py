@@ -15,10 +15,10 @@ from . import testing as testing  # noqa: F401 # pylint: disable=useless-import-
 from .blocking import Client, Job
 from .client import AsyncClient
 from .errors import (AlreadyExists, BadRequest, Closed, Failed, Forbidden, Insufficient, Internal,
-                     InvalidAttribute, InvalidMachine, InvalidTransition, LocalOverloaded, NotFound,
-                     NotLeader, NotUnique, Overloaded, PositionLost, ProtocolError, QuorderError, Refused,
-                     RequestIdReused, ResourceTaken, Timeout, Unauthorized, Unavailable, UnknownMethod,
-                     UnknownOutcome, Unreachable, VersionConflict, WrongCluster)
+                     InvalidAttribute, InvalidMachine, InvalidTransition, LocalOverloaded, NeedsConsent,
+                     NotFound, NotLeader, NotUnique, Overloaded, PositionLost, ProtocolError, QuorderError,
+                     Refused, RequestIdReused, ResourceTaken, Timeout, Unauthorized, Unavailable,
+                     UnknownMethod, UnknownOutcome, Unreachable, VersionConflict, WrongCluster)
 from .job import AsyncJob
 from .records import (Consumer, Counts, Erasure, Event, FailedEvent, Machine, Order, Receipt, Record, Refusal,
                       Resource, ResourceChange, Retention, Status)
@@ -27,7 +27,7 @@ __all__ = [
     "AlreadyExists", "AsyncClient", "AsyncJob", "BadRequest", "Client", "Closed", "Consumer", "Counts",
     "Erasure", "Event", "Failed", "FailedEvent", "Forbidden", "Insufficient", "Internal",
     "InvalidAttribute", "InvalidMachine", "InvalidTransition", "Job", "LocalOverloaded", "Machine",
-    "NotFound", "NotLeader", "NotUnique", "Order", "Overloaded", "PositionLost", "ProtocolError",
+    "NeedsConsent", "NotFound", "NotLeader", "NotUnique", "Order", "Overloaded", "PositionLost", "ProtocolError",
     "QuorderError", "Receipt", "Record", "Refusal", "Refused", "RequestIdReused", "Resource",
     "ResourceChange", "ResourceTaken", "Retention", "Status", "Timeout", "Unauthorized", "Unavailable",
     "UnknownMethod", "UnknownOutcome", "Unreachable", "VersionConflict", "WrongCluster",

@@ -283,13 +283,15 @@ class AsyncClient:
                     state: Optional[str] = None, machine_version: Optional[int] = None,
                     expect_version: Optional[int] = None, actor: Optional[str] = None,
                     request_id: Optional[str] = None, trace: Optional[str] = None,
-                    timeout: Optional[float] = None, dry_run: bool = False, **more: Any) -> Record:
+                    timeout: Optional[float] = None, dry_run: bool = False,
+                    accept: Sequence[str] | None = None, **more: Any) -> Record:
         """Corrects an order manually: sets its state, the version of its machine, or attributes, without an
         event. The result must satisfy the rules of the new state and version. Returns the receipt. With
-        `dry_run`, changes nothing and returns the order as it would be after the correction."""
+        `dry_run`, changes nothing and returns the order as it would be after the correction.
+        `accept` names the hazards of NeedsConsent that must not prevent it."""
         params: Dict[str, Any] = {
             "id": order, "reason": reason, "state": state, "machine_version": machine_version,
-            "expect_version": expect_version, "actor": actor, "trace": trace}
+            "expect_version": expect_version, "actor": actor, "trace": trace, "accept": accept}
         if not dry_run:
             params["request_id"] = request_id
             return await self._write("order.amend", timeout, attributes, more, params)
@@ -400,9 +402,10 @@ class AsyncClient:
         await Worker(partial(self._call, is_limited=False), name, handler, wait=wait, limit=limit,
                      actor=actor, max_concurrency=max_concurrency, is_closed=lambda: self._is_closed).run()
 
-    async def put_machine(self, source: str, *, timeout: Optional[float] = None) -> Machine:
+    async def put_machine(self, source: str, *, accept: Sequence[str] | None = None,
+                          timeout: Optional[float] = None) -> Machine:
         """Stores a definition in YAML. Storing the same definition again changes nothing."""
-        return Machine(await self._call("machine.put", {"source": source}, timeout=timeout))
+        return Machine(await self._call("machine.put", {"source": source, "accept": accept}, timeout=timeout))
 
     async def put_resource(self, kind: str, name: str, capacity: int, /, *,
                            expect_capacity: Optional[int] = None,
@@ -543,7 +546,7 @@ class AsyncClient:
                            match: Optional[Mapping[str, Any]] = None, include: Optional[Sequence[str]] = None,
                            concurrency: Optional[int] = None, headers: Optional[Mapping[str, str]] = None,
                            workers: Optional[Sequence[str]] = None, resources: Optional[Sequence[str]] = None,
-                           timeout: Optional[float] = None) -> Record:
+                           accept: Sequence[str] | None = None, timeout: Optional[float] = None) -> Record:
         """Creates a consumer, or replaces its whole definition: omitted options get their defaults, except
         `secret_version`, `headers` and `workers`. A new consumer starts at `from_seq`, by default with the
         next event; an existing one keeps its position. With `url`, gateways deliver the events as webhooks.
@@ -555,7 +558,7 @@ class AsyncClient:
             "max_failures": max_failures, "skip_dead": skip_dead, "url": url,
             "secret_version": secret_version, "enters": enters, "skip_imported": skip_imported,
             "match": match, "include": include, "concurrency": concurrency, "headers": headers,
-            "workers": workers, "resources": resources}, timeout=timeout)
+            "workers": workers, "resources": resources, "accept": accept}, timeout=timeout)
 
     async def get_consumer(self, name: str, /, *, timeout: Optional[float] = None) -> Consumer:
         """Returns the definition and the state of a consumer."""
@@ -647,11 +650,11 @@ class AsyncClient:
         return Listing(partial(self._call, "order.forgotten"), {"waiting": waiting or None}, "orders", str)
 
     async def put_hold(self, name: str, /, *, seq: Optional[int] = None, machine: Optional[str] = None,
-                       timeout: Optional[float] = None) -> int:
+                       accept: Sequence[str] | None = None, timeout: Optional[float] = None) -> int:
         """Keeps the events after `seq`, and the orders that ended after it, until release_hold(). By default,
         the hold keeps all data that still exists, of all machines. It replaces a hold of the same name.
         Returns the seq after which all events are kept."""
-        params = {"name": name, "seq": seq, "machine": machine}
+        params = {"name": name, "seq": seq, "machine": machine, "accept": accept}
         return int((await self.call("keep.hold", params, timeout=timeout)).seq)
 
     async def release_hold(self, name: str, /, *, timeout: Optional[float] = None) -> None:

@@ -201,6 +201,14 @@ class PositionLost(Refused):
     high_seq: int  # The number of the newest event.
 
 
+class NeedsConsent(Refused):
+    """The request would do harm that its parameter `accept` does not name."""
+
+    number, code = 211, "needs_consent"
+    kind: str  # The kind of the hazard, such as "stock".
+    why: str  # The description of the harm.
+
+
 class NotLeader(Failed):
     """The node is not the leader, and cannot forward the request now."""
 

@@ -22,6 +22,7 @@
     X(QO_INSUFFICIENT, 208, "insufficient")                                                        \
     X(QO_INVALID_MACHINE, 209, "invalid_machine")                                                  \
     X(QO_POSITION_LOST, 210, "position_lost")                                                      \
+    X(QO_NEEDS_CONSENT, 211, "needs_consent")                                                      \
     X(QO_NOT_LEADER, 300, "not_leader")                                                            \
     X(QO_UNAVAILABLE, 301, "unavailable")                                                          \
     X(QO_UNKNOWN_OUTCOME, 302, "unknown_outcome")                                                  \

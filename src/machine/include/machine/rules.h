@@ -31,6 +31,11 @@ struct machine_uses machine_supplies(const struct machine *machine, const struct
 /* Returns whether the step spends resources of this kind. If so, the resources that the order no
  * longer holds are removed from the capacity instead of becoming free. */
 bool machine_spends(const struct machine *machine, const struct machine_step *step, uint16_t kind);
+/* Returns one bit for each kind of resources that an order spends on its way from one state to
+ * another: with any event that enters `to`, or on every path. Adds the work, in bytes, to `cost`.
+ */
+uint32_t machine_spends_between(const struct machine *machine, uint16_t from, uint16_t to,
+                                uint64_t *cost);
 /* Iterates over the kinds of resources whose names or amounts an order stores in this attribute.
  * Set `*kind_out` to -1 before the first call. Each call that returns true sets it to the next
  * kind. */

@@ -38,6 +38,9 @@ struct machine_error {
     bool refuses_effect; /* A warning that the definition may refuse an effect of another one. */
 };
 
+/* The flaws that lose data or money. They are only warnings, because stored versions have them. */
+enum machine_harm { MACHINE_STUCK, MACHINE_STALE, MACHINE_MINUTES, MACHINE_SPENDS, MACHINE_HARMS };
+
 /* All errors and warnings of a definition, each list sorted by position in the source. */
 enum { MACHINE_FINDINGS_MAX = 32 };
 struct machine_findings {
@@ -45,6 +48,8 @@ struct machine_findings {
     /* Warnings are about valid parts that the author probably did not intend, such as an event that
      * can never happen. */
     struct machine_error warnings[MACHINE_FINDINGS_MAX];
+    /* The first warning of each harm, even if the list is full. Its line is 0 if there is none. */
+    struct machine_error harms[MACHINE_HARMS];
     uint32_t errors_count, warnings_count;
     bool more; /* Some errors or warnings did not fit. */
 };

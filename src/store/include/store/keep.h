@@ -92,8 +92,6 @@ bool store_clean_events(struct store *store, bool all);
  * shorter than a day. Thread: any. */
 int64_t keep_period(const struct registry *registry, enum registry_view view, uint16_t machine,
                     int64_t time);
-/* Returns that delay for a shorter period, in microseconds. */
-int64_t period_delay(int64_t period_us);
 /* Like keep_period(), for the period that `declared` reads from a definition: machine_keep() or
  * machine_forget(). */
 struct period {

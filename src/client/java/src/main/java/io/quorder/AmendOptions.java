@@ -45,5 +45,10 @@ public final class AmendOptions extends Options<AmendOptions> {
     return param("actor", actor);
   }
 
+  /** The hazards that do not prevent the change. */
+  public AmendOptions accept(String... accept) {
+    return param("accept", List.of(accept));
+  }
+
   // end
 }

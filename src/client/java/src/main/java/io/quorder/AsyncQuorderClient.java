@@ -131,6 +131,11 @@ public final class AsyncQuorderClient {
     return start(Commands.putMachine(source), Machine::of);
   }
 
+  /** Starts {@link QuorderClient#putMachine(String, List)}. */
+  public CompletableFuture<Machine> putMachine(String source, List<String> accept) {
+    return start(Commands.putMachine(source, accept), Machine::of);
+  }
+
   /**
    * Calls any method of the protocol except subscriptions, with the protocol's names and units,
    * with the default options.

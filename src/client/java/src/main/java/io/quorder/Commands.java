@@ -72,6 +72,10 @@ final class Commands {
     return new Command("machine.put").with("source", source);
   }
 
+  static Command putMachine(String source, List<String> accept) {
+    return putMachine(source).with("accept", accept);
+  }
+
   static Command call(String method, Map<String, ?> params, CallOptions options) {
     Command command = options.command(method).to(options.node());
     params.forEach(command::with);

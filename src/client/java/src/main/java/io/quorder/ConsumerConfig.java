@@ -114,5 +114,10 @@ public final class ConsumerConfig extends Options<ConsumerConfig> {
     return param("resources", List.of(resources));
   }
 
+  /** The hazards that do not prevent the change. */
+  public ConsumerConfig accept(String... accept) {
+    return param("accept", List.of(accept));
+  }
+
   // end
 }

@@ -166,6 +166,7 @@ record Fault(int number, String code, String message, Map<String, Object> detail
       case "insufficient" -> new InsufficientException(this);
       case "invalid_machine" -> new InvalidMachineException(this);
       case "position_lost" -> new PositionLostException(this);
+      case "needs_consent" -> new NeedsConsentException(this);
       case "not_leader" -> new NotLeaderException(this);
       case "unavailable" -> new UnavailableException(this);
       case "timeout" -> new TimedOutException(this);

@@ -18,5 +18,10 @@ public final class HoldOptions extends Options<HoldOptions> {
     return param("machine", machine);
   }
 
+  /** The hazards that do not prevent the change. */
+  public HoldOptions accept(String... accept) {
+    return param("accept", List.of(accept));
+  }
+
   // end
 }

@@ -213,6 +213,11 @@ public final class QuorderClient implements AutoCloseable {
     return loop.execute(Commands.putMachine(source), Machine::of);
   }
 
+  /** Stores a definition despite these hazards: see {@link NeedsConsentException}. */
+  public Machine putMachine(String source, List<String> accept) {
+    return loop.execute(Commands.putMachine(source, accept), Machine::of);
+  }
+
   /**
    * Calls any method of the protocol except subscriptions, with the protocol's names and units,
    * with the default options.

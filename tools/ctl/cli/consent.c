@@ -2,6 +2,7 @@
 #include "cli/consent.h"
 
 #include "calls.h"
+#include "cli/failures.h"
 #include "tools/text.h"
 
 #include <stdio.h>
@@ -57,6 +58,28 @@ consent_check(const struct hazards *found, uint32_t accepted)
     fprintf(stderr, "%.*s\n", BYTES_FORMAT(buf_bytes(&text)));
     buf_free(&text);
     return EXIT_REFUSED;
+}
+
+int
+consent_require(const struct ctl *ctl, const struct hazards *found, uint32_t accepted)
+{
+    if (consent_check(found, accepted) == EXIT_OK) {
+        return EXIT_OK;
+    }
+    const struct hazard *first = found->first;
+    while ((accepted >> first->kind & 1U) != 0) {
+        first = first->next;
+    }
+    struct buf why = {0};
+    buf_append(&why, first->message.data, first->message.size);
+    buf_put_u8(&why, 0);
+    const struct qo_failure failure = {.code = QO_CODE_NEEDS_CONSENT,
+                                       .message = "The command has a hazard that is not accepted.",
+                                       .kind = hazard_name(first->kind),
+                                       .why = (const char *)why.data};
+    int status = ctl_report_in_json(ctl, QO_OUTCOME_REFUSED, &failure, NULL);
+    buf_free(&why);
+    return status;
 }
 
 struct qo_result *

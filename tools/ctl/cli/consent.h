@@ -17,6 +17,8 @@ bool consent_read(const struct ctl *ctl, uint32_t known, uint32_t *accepted_out)
  * and returns EXIT_REFUSED. */
 int consent_check(const struct hazards *found, uint32_t accepted);
 
+int consent_require(const struct ctl *ctl, const struct hazards *found, uint32_t accepted);
+
 /* Like ctl_call(), for a named request whose hazards the node checks. `accepted` has only
  * kinds that its method knows. */
 struct qo_result *consent_call(struct ctl *ctl, struct qo_request *request, uint32_t accepted);

@@ -20,6 +20,9 @@ int ctl_check_result(struct ctl *ctl, const struct qo_result *result);
 /* Reports a failure for which there is no `struct qo_result`. Returns the exit status for it. */
 int ctl_report_failure(struct ctl *ctl, enum qo_outcome outcome, const struct qo_failure *failure,
                        const char *request_id);
+/* The same, without the explanation on standard error. */
+int ctl_report_in_json(const struct ctl *ctl, enum qo_outcome outcome,
+                       const struct qo_failure *failure, const char *request_id);
 /* Prints only the messages of ctl_report_failure(), without the JSON object. `request_id` may be
  * NULL. */
 void ctl_explain_failure(struct ctl *ctl, enum qo_outcome outcome, const struct qo_failure *failure,

@@ -1,6 +1,8 @@
 /* See common/source.h. Thread: any. */
 #include "common/source.h"
 
+#include <iconv.h>
+
 #include "common/assert.h"
 #include "common/utf8.h"
 
@@ -15,127 +17,38 @@ source_without_mark(struct bytes text)
     return marked ? bytes_make(text.data + MARK_SIZE, text.size - MARK_SIZE) : text;
 }
 
-static void
-append_character(struct buf *out, uint32_t number)
+/* Replaces the contents of `out`. Returns the number of bytes of `file` that are valid. */
+static size_t
+decode_utf16(struct bytes file, struct buf *out)
 {
-    if (number < 0x80) {
-        buf_put_u8(out, (uint8_t)number);
-        return;
+    iconv_t converter = iconv_open("UTF-8", "UTF-16");
+    if ((intptr_t)converter == -1) {
+        return 0;
     }
-    static const uint8_t heads[] = {0, 0xc0, 0xe0, 0xf0};
-    uint32_t more = number < 0x800 ? 1 : number < 0x10000 ? 2 : 3; /* Bytes after the first. */
-    buf_put_u8(out, (uint8_t)(heads[more] | number >> (6 * more)));
-    while (more > 0) {
-        more--;
-        buf_put_u8(out, (uint8_t)(0x80 | (number >> (6 * more) & 0x3f)));
-    }
-}
-
-/* Appends UTF-16 text as UTF-8. `big` is true for big-endian input. Sets `*at_out` to the position
- * of an error. */
-static bool
-decode_utf16(struct bytes file, size_t at, bool big, struct buf *out, size_t *at_out)
-{
-    uint32_t upper = 0; /* The high surrogate of a pair, or 0. */
-    for (; at + 1 < file.size; at += 2) {
-        uint32_t unit = big ? get_be16(file.data + at) : get_le16(file.data + at);
-        bool second = (unit & 0xfc00) == 0xdc00;
-        *at_out = at;
-        if (second != (upper != 0)) {
-            return false;
-        }
-        if ((unit & 0xfc00) == 0xd800) {
-            upper = unit;
-        } else {
-            append_character(out,
-                             second ? 0x10000 + ((upper & 0x3ff) << 10) + (unit & 0x3ff) : unit);
-            upper = 0;
-        }
-    }
-    *at_out = at;
-    return upper == 0 && at == file.size;
-}
-
-/* Returns whether at least half of the word's bytes are ASCII. This is false for most words in
- * Cyrillic, Greek or Chinese. */
-static bool
-is_latin(struct bytes word)
-{
-    size_t high = 0;
-    for (size_t i = 0; i < word.size; i++) {
-        high += word.data[i] >= 0x80 ? 1 : 0;
-    }
-    return 2 * high <= word.size;
-}
-
-bool
-source_word_is_clear(struct bytes word)
-{
-    static const char common[] = "\xc4\xc9\xd3\xd6\xdc\xdf\xe4\xe9\xf3\xf6\xfc";
-    bool is_after_small = false;
-    uint32_t capitals = 0; /* The number of capitals directly before this letter. */
-    for (size_t i = 0; i < word.size; i++) {
-        uint8_t byte = word.data[i];
-        bool is_capital = (byte >= 'A' && byte <= 'Z') || (byte >= 0xc0 && byte < 0xdf);
-        bool is_high = byte >= 0x80 || (i > 0 && word.data[i - 1] >= 0x80);
-        if ((byte >= 0x80 && memchr(common, byte, sizeof common - 1) == NULL) ||
-            (is_after_small && is_capital && is_high) ||
-            (capitals > 1 && !is_capital && byte >= 0xe0)) {
-            return false;
-        }
-        capitals = is_capital ? capitals + 1 : 0;
-        is_after_small = !is_capital && byte != 0xdf; /* Ignores `ß`, which has no capital. */
-    }
-    return is_latin(word);
-}
-
-/* Appends text in an unknown code page as UTF-8. Returns false if a word is ambiguous
- * (source_word_is_clear()). In all other words, each byte is equal to the Unicode number of its
- * character, so the code page need not be known. */
-static bool
-decode_code_page(struct bytes file, struct buf *out)
-{
-    size_t start = 0;
-    for (size_t at = 0; at <= file.size; at++) {
-        uint8_t byte = at < file.size ? file.data[at] : ' ';
-        bool is_in_word = byte >= 0x80 || ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'z');
-        if (!is_in_word) {
-            if (!source_word_is_clear(bytes_make(file.data + start, at - start))) {
-                return false;
-            }
-            start = at + 1;
-        }
-        if (at < file.size) {
-            append_character(out, byte);
-        }
-    }
-    return true;
+    size_t from_size = file.size, to_size = 2 * file.size;
+    buf_clear(out);
+    char *from = (char *)(uintptr_t)file.data, *to = (char *)buf_reserve(out, to_size);
+    (void)iconv(converter, &from, &from_size, &to, &to_size);
+    (void)iconv_close(converter);
+    out->size = 2 * file.size - to_size;
+    return file.size - from_size;
 }
 
 bool
 source_decode(struct bytes file, struct buf *out, struct bytes *text_out, size_t *at_out)
 {
-    uint8_t first = file.size > 1 ? file.data[0] : 1;
-    uint8_t second = file.size > 1 ? file.data[1] : 1;
-    bool marked = (first == 0xff && second == 0xfe) || (first == 0xfe && second == 0xff);
-    /* Even without a byte-order mark, the file is UTF-16 if one of its first two bytes is zero. */
-    if (marked || (first == 0) != (second == 0)) {
-        size_t before = out->size;
-        bool big = marked ? first == 0xfe : first == 0;
-        bool valid = decode_utf16(file, marked ? 2 : 0, big, out, at_out);
-        *text_out = bytes_make(buf_reserve(out, 1) - (out->size - before), out->size - before);
-        return valid;
+    if (file.size >= 2 && (get_be16(file.data) == 0xfeff || get_le16(file.data) == 0xfeff)) {
+        *at_out = decode_utf16(file, out);
+        *text_out = buf_bytes(out);
+        return *at_out == file.size;
     }
     *text_out = source_without_mark(file);
     for (size_t at = 0; at < file.size;) {
-        uint32_t number;
+        uint32_t number = 0;
         size_t size = utf8_decode(file, at, &number);
-        if (size == 0) {
-            size_t before = out->size;
-            bool is_clear = decode_code_page(file, out);
-            *text_out = bytes_make(buf_reserve(out, 1) - (out->size - before), out->size - before);
+        if (size == 0 || number == 0) {
             *at_out = at;
-            return is_clear;
+            return false;
         }
         at += size;
     }
@@ -156,7 +69,9 @@ source_read_word(struct bytes file, char *out, size_t out_size)
         text.size--;
     }
     size_t size = is_valid && text.size < out_size ? text.size : 0;
-    memcpy(out, text.data, size);
+    if (size > 0) {
+        memcpy(out, text.data, size);
+    }
     out[size] = '\0';
     buf_free(&converted);
     return size;

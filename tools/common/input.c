@@ -8,19 +8,19 @@
 #include <sys/stat.h>
 
 #include "common/assert.h"
-#include "common/source.h"
 #include "tools/text.h"
 
-enum { PIECE_SIZE = 64 * 1024, WORD_SHOWN_MAX = 25 };
+enum { PIECE_SIZE = 64 * 1024 };
 #define NO_CONVERTER ((iconv_t)-1)
 
 struct input {
     FILE *file;
-    long begin;          /* Offset of the first byte after the byte-order mark. */
-    uint64_t size, done; /* Bytes of the file, and how many have been read. */
-    uint64_t lines;      /* Line breaks that have been decoded. */
-    iconv_t converter;   /* NO_CONVERTER if the file is UTF-8. */
-    size_t raw_size;     /* Bytes in `raw` that have not been decoded. */
+    long begin;           /* Offset of the first byte after the byte-order mark. */
+    uint64_t size, done;  /* Bytes of the file, and how many have been read. */
+    uint64_t lines;       /* Line breaks that have been decoded. */
+    const char *encoding; /* Borrowed. NULL if neither the caller nor a mark names one. */
+    iconv_t converter;    /* NO_CONVERTER if the file is UTF-8. */
+    size_t raw_size;      /* Bytes in `raw` that have not been decoded. */
     uint8_t raw[PIECE_SIZE];
     uint8_t text[3 * PIECE_SIZE]; /* `raw` as UTF-8, which can need more bytes. */
     char failure[INPUT_WHY_SIZE]; /* "" if there is none. */
@@ -30,8 +30,6 @@ struct input {
     uint64_t line;      /* Line of the next byte. */
     bool after_return;  /* The previous byte was '\r': a '\n' that follows belongs to it. */
 };
-
-/* -- Detecting the encoding ------------------------------------------------------------------ */
 
 /* First bytes of files with a known encoding, and of files that are not text. */
 static const struct {
@@ -50,50 +48,18 @@ static const struct {
     {"%PDF", 4, NULL, "is a PDF; export the table as CSV"},
 };
 
-/* Returns the encoding that the first bytes identify, and sets the size of the byte-order mark.
- * Returns NULL if the encoding is unknown. If the file is not text, returns NULL and sets
- * `*problem_out`. */
-static const char *
-detect_mark(const uint8_t *head, size_t size, size_t *mark_size_out, const char **problem_out)
-{
-    *mark_size_out = 0;
-    for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
-        if (size >= marks[i].size && memcmp(head, marks[i].mark, marks[i].size) == 0) {
-            *mark_size_out = marks[i].encoding != NULL ? marks[i].size : 0;
-            *problem_out = marks[i].problem;
-            return marks[i].encoding;
-        }
-    }
-    /* UTF-16 without a byte-order mark is detected if the text begins with two ASCII characters. */
-    if (size >= 4 && head[0] != 0 && head[1] == 0 && head[2] != 0 && head[3] == 0) {
-        return "UTF-16LE";
-    }
-    if (size >= 4 && head[0] == 0 && head[1] != 0 && head[2] == 0 && head[3] != 0) {
-        return "UTF-16BE";
-    }
-    return NULL;
-}
+static const char USUAL_ENCODINGS[] =
+    ", or name its encoding:\n"
+    "  --encoding windows-1252  Excel in Western Europe and the Americas\n"
+    "  --encoding windows-1250  Excel in Central Europe\n"
+    "  --encoding windows-1251  Excel with Cyrillic letters\n"
+    "  --encoding CP850         CSV (MS-DOS)\n"
+    "  --encoding MACINTOSH     CSV (Macintosh)\n"
+    "  --encoding CP932         Japanese; GB18030 or BIG5 for Chinese, CP949 for Korean\n"
+    "  --encoding UTF-16LE      UTF-16 without a byte-order mark\n"
+    "`iconv --list` shows all names";
 
-/* The result of scanning the words of a file to detect its encoding. A word is a sequence of ASCII
- * letters and non-ASCII bytes. Line numbers start at 1. A field below is 0 if the file has no word
- * of the kind that it describes. */
-struct words {
-    uint64_t line; /* The line that is being scanned. */
-    bool has_high; /* The word that is being scanned has a non-ASCII byte. */
-    /* The line of the first word that is clearly UTF-8: it has characters of three or four bytes,
-     * or it mixes ASCII and non-ASCII letters. */
-    uint64_t utf8_line;
-    /* The line of the first word that is valid UTF-8 and has only characters of two bytes. Such a
-     * word does not prove that the file is UTF-8, because the same bytes can be Chinese or Korean
-     * in another encoding. */
-    uint64_t pairs_line;
-    /* How many non-ASCII words are valid UTF-8, and how many are not. */
-    uint64_t utf8_count, other_count;
-    /* The line of the first word that is not UTF-8, and the line of the first such word that reads
-     * differently in different European code pages (source_word_is_clear()). */
-    uint64_t other_line, ambiguous_line;
-    char other[WORD_SHOWN_MAX], ambiguous[WORD_SHOWN_MAX]; /* The bytes of these two words. */
-};
+/* -- Reading --------------------------------------------------------------------------------- */
 
 /* Returns the size of the valid UTF-8 at the beginning of `text`. */
 static size_t
@@ -110,171 +76,6 @@ valid_utf8_size(struct bytes text)
     }
     return text.size;
 }
-
-static void
-copy_word(char out[WORD_SHOWN_MAX], struct bytes word)
-{
-    (void)snprintf(out, WORD_SHOWN_MAX, "%.*s", BYTES_FORMAT(word));
-}
-
-/* Returns whether all characters of a word, which is valid UTF-8, have two bytes. */
-static bool
-has_only_pairs(struct bytes word)
-{
-    bool is_right = true;
-    for (size_t i = 0; i < word.size && is_right; i++) {
-        is_right = word.data[i] >= 0x80 && word.data[i] < 0xe0;
-    }
-    return is_right;
-}
-
-/* Records a word that contains a non-ASCII byte. */
-static void
-record_word(struct words *words, struct bytes word)
-{
-    if (valid_utf8_size(word) == word.size) {
-        uint64_t *line = has_only_pairs(word) ? &words->pairs_line : &words->utf8_line;
-        *line = *line != 0 ? *line : words->line;
-        words->utf8_count++;
-        return;
-    }
-    words->other_count++;
-    if (words->other_line == 0) {
-        words->other_line = words->line;
-        copy_word(words->other, word);
-    }
-    if (words->ambiguous_line == 0 && !source_word_is_clear(word)) {
-        words->ambiguous_line = words->line;
-        copy_word(words->ambiguous, word);
-    }
-}
-
-/* Records the words in a piece of the file. The bytes before `from` are the beginning of a word,
- * and have been scanned. Returns the offset of the last word, which may continue in the next
- * piece. */
-static size_t
-record_words(struct words *words, struct bytes piece, size_t from)
-{
-    size_t start = 0;
-    bool has_high = words->has_high;
-    for (size_t at = from; at < piece.size; at++) {
-        uint8_t byte = piece.data[at];
-        if (byte >= 0x80) {
-            has_high = true;
-        } else if ((byte | 0x20) < 'a' || (byte | 0x20) > 'z') {
-            if (has_high) {
-                record_word(words, bytes_make(piece.data + start, at - start));
-            }
-            words->line += byte == '\n' ? 1 : 0;
-            has_high = false;
-            start = at + 1;
-        }
-    }
-    words->has_high = has_high;
-    return start;
-}
-
-static void
-scan_words(FILE *file, struct words *words)
-{
-    struct buf piece = {0};
-    size_t got = 0;
-    words->line = 1;
-    while ((got = fread(buf_reserve(&piece, PIECE_SIZE), 1, PIECE_SIZE, file)) > 0) {
-        piece.size += got;
-        size_t start = record_words(words, buf_bytes(&piece), piece.size - got);
-        if (start > 0) {
-            memmove(piece.data, piece.data + start, piece.size - start);
-            piece.size -= start;
-        }
-    }
-    buf_put_u8(&piece, ' '); /* Ends the last word. */
-    (void)record_words(words, buf_bytes(&piece), piece.size - 1);
-    buf_free(&piece);
-}
-
-/* Converts a word to UTF-8. Returns false if the word is invalid in `encoding`. Omits an incomplete
- * character at the end: a word can end inside a character of two bytes. */
-static bool
-convert_word(const char *word, const char *encoding, char out[4 * WORD_SHOWN_MAX])
-{
-    char from_copy[WORD_SHOWN_MAX];
-    char *from = from_copy;
-    char *to = out;
-    size_t from_size = strlen(word);
-    size_t to_size = 4 * WORD_SHOWN_MAX - 1;
-    memcpy(from_copy, word, from_size);
-    iconv_t converter = iconv_open("UTF-8", encoding);
-    bool is_valid = converter != NO_CONVERTER &&
-                    (iconv(converter, &from, &from_size, &to, &to_size) != (size_t)-1 ||
-                     (errno == EINVAL && to > out));
-    *to = '\0';
-    if (converter != NO_CONVERTER) {
-        iconv_close(converter);
-    }
-    return is_valid;
-}
-
-/* Explains that some words are UTF-8 and others are not. */
-static void
-describe_mixture(const struct words *words, char why[INPUT_WHY_SIZE])
-{
-    char shown[4 * WORD_SHOWN_MAX];
-    uint64_t line = words->utf8_line != 0 ? words->utf8_line : words->pairs_line;
-    (void)snprintf(why, INPUT_WHY_SIZE,
-                   "is UTF-8 in line %llu, but not in line %llu ('%s'); type that word again",
-                   (unsigned long long)line, (unsigned long long)words->other_line,
-                   convert_word(words->other, "windows-1252", shown) ? shown : "?");
-}
-
-/* Lists the different readings of an ambiguous word, each with the option that selects it. */
-static void
-describe_ambiguity(const struct words *words, char why[INPUT_WHY_SIZE])
-{
-    static const char *const encodings[] = {"windows-1252", "windows-1250", "windows-1254",
-                                            "windows-1257", "windows-1251", "windows-1253",
-                                            "CP850",        "MACINTOSH",    "CP932",
-                                            "GB18030",      "BIG5",         "CP949"};
-    enum { COUNT = sizeof encodings / sizeof encodings[0] };
-    char shown[COUNT][4 * WORD_SHOWN_MAX];
-    size_t used = (size_t)snprintf(why, INPUT_WHY_SIZE,
-                                   "is not UTF-8; save it as UTF-8, or select its encoding by the "
-                                   "word in line %llu:",
-                                   (unsigned long long)words->ambiguous_line);
-    for (size_t i = 0; i < COUNT; i++) {
-        bool is_new = convert_word(words->ambiguous, encodings[i], shown[i]);
-        for (size_t j = 0; j < i; j++) {
-            is_new = is_new && strcmp(shown[i], shown[j]) != 0;
-        }
-        if (is_new && used < INPUT_WHY_SIZE) {
-            used += (size_t)snprintf(why + used, INPUT_WHY_SIZE - used,
-                                     "\n  --encoding %-12s  '%s'", encodings[i], shown[i]);
-        }
-    }
-}
-
-/* Returns the encoding of a file without a byte-order mark, or NULL with the problem in `why`. */
-static const char *
-detect_by_words(FILE *file, char why[INPUT_WHY_SIZE])
-{
-    struct words words = {.line = 0};
-    scan_words(file, &words);
-    if (words.other_count == 0) {
-        return "UTF-8";
-    }
-    if (words.ambiguous_line == 0 && words.utf8_count == 0) {
-        return "windows-1252";
-    }
-    if (words.ambiguous_line == 0 || words.utf8_line != 0 ||
-        words.utf8_count >= words.other_count) {
-        describe_mixture(&words, why);
-    } else {
-        describe_ambiguity(&words, why);
-    }
-    return NULL;
-}
-
-/* -- Reading --------------------------------------------------------------------------------- */
 
 const char *
 input_failure(const struct input *input)
@@ -313,6 +114,15 @@ complete_size(const uint8_t *raw, size_t size)
     return size - (at - 1) < wanted ? at - 1 : size;
 }
 
+static void
+fail_decoding(struct input *input, uint64_t line)
+{
+    (void)snprintf(input->failure, sizeof input->failure,
+                   "is not valid %s in line %llu; save it as UTF-8%s",
+                   input->encoding != NULL ? input->encoding : "UTF-8", (unsigned long long)line,
+                   input->encoding != NULL ? "" : USUAL_ENCODINGS);
+}
+
 /* Decodes `raw` to `text`. An incomplete character at the end stays in `raw`. */
 static struct bytes
 decode_raw(struct input *input, bool at_end)
@@ -336,9 +146,7 @@ decode_raw(struct input *input, bool at_end)
     }
     struct bytes text = {input->text, sizeof input->text - to_size};
     if (!is_valid) {
-        (void)snprintf(input->failure, sizeof input->failure,
-                       "has invalid characters in line %llu; save it as UTF-8",
-                       (unsigned long long)(input->lines + count_lines(text) + 1));
+        fail_decoding(input, input->lines + count_lines(text) + 1);
     }
     memmove(input->raw, from, from_size);
     input->raw_size = from_size;
@@ -474,45 +282,42 @@ input_rewind(struct input *input)
     }
 }
 
-/* Finds the encoding and makes sure that the file can be decoded. `encoding` may be NULL. */
-static bool
-select_encoding(struct input *input, const char *encoding, char why[INPUT_WHY_SIZE])
+/* A byte-order mark overrides the caller's encoding, because a --refused file is UTF-8, and is read
+ * with the options of its original. Sets `failure` if the file is not text. */
+static void
+read_mark(struct input *input)
 {
     uint8_t head[4];
-    size_t mark_size = 0;
-    const char *problem = NULL;
-    size_t head_size = fread(head, 1, sizeof head, input->file);
-    const char *detected = detect_mark(head, head_size, &mark_size, &problem);
-    rewind(input->file);
-    if (problem != NULL) {
-        (void)snprintf(why, INPUT_WHY_SIZE, "%s", problem);
-        return false;
+    size_t size = fread(head, 1, sizeof head, input->file);
+    for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
+        if (size >= marks[i].size && memcmp(head, marks[i].mark, marks[i].size) == 0) {
+            input->encoding = marks[i].encoding;
+            input->begin = (long)marks[i].size;
+            (void)snprintf(input->failure, sizeof input->failure, "%s",
+                           marks[i].problem != NULL ? marks[i].problem : "");
+            return;
+        }
     }
-    encoding = mark_size > 0 || encoding == NULL ? detected : encoding;
-    bool is_scanned = encoding == NULL;
-    if (is_scanned) {
-        encoding = detect_by_words(input->file, why);
-        rewind(input->file);
+    if (input->encoding == NULL && memchr(head, 0, size) != NULL) {
+        fail_decoding(input, 1); /* ASCII text in UTF-16 would pass as UTF-8. */
     }
-    if (encoding == NULL) {
-        return false;
-    }
-    if (strcmp(encoding, "UTF-8") != 0) {
-        input->converter = iconv_open("UTF-8", encoding);
+}
+
+/* Decodes the whole file once, so that an invalid character is found before any text is used. */
+static bool
+check_text(struct input *input, char why[INPUT_WHY_SIZE])
+{
+    read_mark(input);
+    if (input->encoding != NULL && strcmp(input->encoding, "UTF-8") != 0) {
+        input->converter = iconv_open("UTF-8", input->encoding);
         if (input->converter == NO_CONVERTER) {
             (void)snprintf(why, INPUT_WHY_SIZE,
                            "cannot be read: unknown encoding '%s'; `iconv --list` shows all",
-                           encoding);
+                           input->encoding);
             return false;
         }
     }
-    input->begin = (long)mark_size;
     input_rewind(input);
-    if (is_scanned && input->converter == NO_CONVERTER) {
-        return true;
-    }
-    /* Decodes the whole file once, so that an invalid character is found before any text is used.
-     */
     while (read_piece(input).size > 0) {
     }
     (void)snprintf(why, INPUT_WHY_SIZE, "%s", input->failure);
@@ -526,6 +331,7 @@ input_open(const char *path, const char *encoding, char why[INPUT_WHY_SIZE])
     struct stat status;
     struct input *input = mem_zalloc(sizeof *input);
     input->converter = NO_CONVERTER;
+    input->encoding = encoding;
     errno = 0;
     input->file = open_seekable(path);
     if (input->file == NULL) {
@@ -533,7 +339,7 @@ input_open(const char *path, const char *encoding, char why[INPUT_WHY_SIZE])
     } else if (fstat(fileno(input->file), &status) == 0) {
         input->size = (uint64_t)status.st_size;
     }
-    if (input->file == NULL || !select_encoding(input, encoding, why)) {
+    if (input->file == NULL || !check_text(input, why)) {
         input_close(input);
         return NULL;
     }

@@ -21,7 +21,7 @@ target_source(const char *path, struct bytes builtin, struct buf *out)
         return true;
     }
     char why[INPUT_WHY_SIZE];
-    struct input *input = input_open(path, NULL, why);
+    struct input *input = input_open(path, "UTF-8", why);
     bool is_read = input != NULL && input_read_all(input, QO_DEFINITION_SOURCE_MAX, out);
     if (input != NULL && !is_read) {
         (void)snprintf(why, sizeof why, "%s", input_failure(input));

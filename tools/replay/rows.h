@@ -37,7 +37,7 @@ struct rows {
 bool rows_check_machine(const struct machine *machine);
 
 /* Reads a file. Returns false after printing why it is unreadable. `encoding` is a name such as
- * windows-1252, or NULL to detect it. */
+ * windows-1252, or NULL for UTF-8. */
 bool rows_read(struct rows *rows_out, const struct machine *machine, const char *path,
                const char *encoding);
 /* Makes `count` rows. Their statuses, the intervals between their times, and the share of rows with

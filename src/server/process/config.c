@@ -224,38 +224,6 @@ read_config_file(const char *path, struct buf *out, char *why_out)
     return read && out->size <= FILE_SIZE_MAX;
 }
 
-/* Replaces all bytes beyond ASCII in comment lines by `?`. Comments may be in another encoding than
- * UTF-8, which must not make the file invalid. */
-static void
-clean_comments(struct buf *file)
-{
-    bool is_comment = false, is_start = true;
-    for (size_t i = 0; i < file->size; i++) {
-        uint8_t byte = file->data[i];
-        if (byte == '\n' || byte == '\r') {
-            is_start = true;
-            is_comment = false;
-        } else if (is_start && byte != ' ') {
-            is_comment = byte == '#';
-            is_start = false;
-        }
-        file->data[i] = is_comment && byte >= 0x80 ? '?' : byte;
-    }
-}
-
-/* Converts the contents of a configuration file to UTF-8. On failure, `at_out` is the position of
- * the first invalid byte. */
-static bool
-decode_file(struct buf *file, struct buf *converted, struct bytes *text_out, size_t *at_out)
-{
-    if (source_decode(buf_bytes(file), converted, text_out, at_out)) {
-        return true;
-    }
-    clean_comments(file);
-    buf_clear(converted);
-    return source_decode(buf_bytes(file), converted, text_out, at_out);
-}
-
 bool
 config_read(struct config *config, const char *path, char *why_out)
 {
@@ -268,7 +236,7 @@ config_read(struct config *config, const char *path, char *why_out)
         return false;
     }
     source_blank_fences(file.data, file.size);
-    if (!decode_file(&file, &converted, &config_file.text, &at)) {
+    if (!source_decode(buf_bytes(&file), &converted, &config_file.text, &at)) {
         config_file.text = buf_bytes(&file);
         (void)add_fault(&config_file, at, "invalid UTF-8: save the file as UTF-8");
     } else if (!yaml_parser_initialize(&parser)) {

@@ -125,7 +125,7 @@ class Erasures(Repairing):
                 f"client=\"Müller, Jo\"\r\n\t{self.id_of('a=b')}\r\ncustomer:=\"absent\"")
         for encoding in "utf-8-sig", "utf-16", "windows-1252":
             self.requests.write_bytes(text.encode(encoding))
-            self.assertEqual(self.repair(*WRONG, *node)["reasons"], {"requested": 5})
+            self.assertEqual(self.repair(*WRONG, *node, "--encoding=cp1252")["reasons"], {"requested": 5})
             self.assertIn("matches line 7 of", self.result.stderr)
         self.assertEqual((self.values("address"), self.values("number")),
                          ({"other": "Hill Road"}, {"other": LARGE + 1}))

@@ -259,7 +259,7 @@ class Orders(Files):
         table = ("Order No;Customer;Status;Paid at;Total;Parcel;Shelf\r\n"
                  "t-1;Müller, Anna;new;;1999;;3\r\n"
                  "t-2;Smith;sent;2026-12-01 10:00+01:00;12.0;Z-7;\r\n").encode("cp1252")
-        maps = ("-m", "shop", "--map", "Order No=id", "--map", "Status=state")
+        maps = ("-m", "shop", "--map", "Order No=id", "--map", "Status=state", "--encoding", "cp1252")
         sums, _ = self.load(0, table, *maps, "--dry-run")
         self.assertEqual((sums["imported"], sums["dry_run"]), (2, True))
         self.ctl("order", "get", "t-1", status=1)
@@ -640,7 +640,7 @@ class Orders(Files):
         for number, mark in enumerate(",;\t|"):
             rows = (("id", "state", "customer", "total"), (f"s-{number}", "NEW", "Müller", "x"))
             table = "".join(mark.join(row) + "\r\n" for row in rows)
-            self.load(1, table.encode("cp1252"), "-m", "shop", "--refused", str(refused))
+            self.load(1, table.encode("cp1252"), "-m", "shop", "--encoding=cp1252", "--refused", str(refused))
             text = refused.read_text("utf-8")
             self.assertTrue(text.startswith("\ufeff" + mark.join((*rows[0], "refused_because\n"))), text)
             self.assertIn("\n" + mark.join((*rows[1], "\"line 2: `total` must be")), text)
@@ -828,7 +828,7 @@ class Orders(Files):
                 (1, "id,state,customer,Customer\n", ("-m", "shop"), "two columns 'customer'"),
                 (2, "id,state\n", ("-m", "shop", "--map", "id"), "--map takes COLUMN=ATTRIBUTE"),
                 (2, "id,state\n", ("-m", "shop", "--map", "id=x"), "has no attribute 'x'"),
-                (1, b"id,state,customer\na,NEW,Gen\xe8ve\n", ("-m", "shop"),
+                (1, b"id,state,customer\na,NEW,M\xfcller\n", ("-m", "shop"),
                  "--encoding windows-1252")):
             _, err = self.load(status, text, *words)
             self.assertIn(message, err)

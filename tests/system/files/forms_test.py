@@ -77,10 +77,11 @@ class Forms(harness.Test):
     nodes = 1
     machines = (SHOP,)
 
-    def load(self, text):
+    def load(self, text, *words):
         environment = dict(os.environ, QUORDER_ENDPOINTS=",".join(self.cluster.addresses()))
-        done = harness.run([CTL, "order", "import", "-", "-m", "shop", "-o", "json"], env=environment,
-                           input=text, capture_output=True, timeout=harness.HANG, check=False)
+        done = harness.run([CTL, "order", "import", "-", "-m", "shop", "-o", "json", *words],
+                           env=environment, input=text, capture_output=True, timeout=harness.HANG,
+                           check=False)
         return json.loads(done.stdout or "{}"), done.stderr.decode()
 
     def test_every_form_has_the_same_orders(self):
@@ -90,6 +91,6 @@ class Forms(harness.Test):
         self.assertEqual(sums.get("imported"), len(ORDERS), err)
         for _ in range(harness.scale(10, 60, 600)):
             text, form = write_table(chance)
-            sums, err = self.load(text)
+            sums, err = self.load(text, *["--encoding=cp1252"] * (form["encoding"] == "cp1252"))
             self.assertEqual((sums.get("there_already"), sums.get("refused")), (len(ORDERS), 0),
                              f"{form}\n{err}\n{text}")

@@ -1,7 +1,7 @@
 /*
- * Goal: a text is decoded from every encoding that editors use. Odd characters, which are invisible
- *     or only look like a part of YAML's syntax, are found.
- * Method: one text in each encoding; invalid texts; a table of lines with odd characters.
+ * Goal: a text is decoded from UTF-8 and from UTF-16 with a mark. Odd characters, which are
+ * invisible or only look like a part of YAML's syntax, are found. Method: one text in each
+ * encoding; invalid texts; a table of lines with odd characters.
  */
 #include "support/test.h"
 
@@ -13,7 +13,7 @@
 #define TEXT "a: \xc3\xa9\xe2\x82\xac\xf0\x9f\x8d\x95\n"
 
 static void
-decodes_every_encoding_of_editors(void **state)
+decodes_utf8_and_marked_files(void **state)
 {
     (void)state;
 #define LITTLE "a\0:\0 \0\xe9\0\xac\x20\x3c\xd8\x55\xdf\n\0"
@@ -26,15 +26,7 @@ decodes_every_encoding_of_editors(void **state)
         {"UTF-8 with a mark", "\xef\xbb\xbf" TEXT, sizeof TEXT + 2},
         {"UTF-16LE with a mark", "\xff\xfe" LITTLE, sizeof LITTLE + 1},
         {"UTF-16BE with a mark", "\xfe\xff" BIG, sizeof BIG + 1},
-        {"UTF-16LE", LITTLE, sizeof LITTLE - 1},
-        {"UTF-16BE", BIG, sizeof BIG - 1},
     };
-    struct buf clear = {0};
-    struct bytes word;
-    size_t unused = 0;
-    assert_true(source_decode(bytes_text("a: M\xfcller\n"), &clear, &word, &unused));
-    assert_true(bytes_equal(word, bytes_text("a: M\xc3\xbcller\n")));
-    buf_free(&clear);
     for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
         struct buf out = {0};
         struct bytes text;
@@ -55,9 +47,8 @@ returns_the_position_of_invalid_input(void **state)
         const char *name, *file;
         size_t size, at;
     } table[] = {
-        /* This file is not UTF-8, and its code page is unknown. The word is "Genève" in
-         * Windows-1252, but "Genčve" in Windows-1250, so the decoder rejects the byte 0xe8. */
-        {"an ambiguous word", "Gen\xe8ve", 6, 3},
+        {"a code page", "M\xfcller", 6, 1},
+        {"UTF-16 without a mark", "a\0b\0", 4, 1},
         {"UTF-8 with a stray byte", "\xc3\xa9 caf\xe9", 7, 6},
         {"cut", "ab\xc3", 3, 2},
         {"overlong", "a\xc0\xaf", 3, 1},
@@ -69,7 +60,7 @@ returns_the_position_of_invalid_input(void **state)
         {"half a character",
          "\xff\xfe\x3c\xd8"
          "a\0",
-         6, 4},
+         6, 2},
     };
     for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
         struct buf out = {0};
@@ -150,7 +141,7 @@ int
 main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(decodes_every_encoding_of_editors),
+        cmocka_unit_test(decodes_utf8_and_marked_files),
         cmocka_unit_test(returns_the_position_of_invalid_input),
         cmocka_unit_test(reads_a_word_from_a_file_of_any_editor),
         cmocka_unit_test(finds_the_odd_character_that_breaks_yaml),

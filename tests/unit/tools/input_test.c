@@ -1,5 +1,5 @@
 /*
- * Goal: a file is decoded correctly if its encoding is given, marked or unambiguous, and is
+ * Goal: a file is decoded correctly if its encoding is UTF-8, given or marked, and is
  * otherwise rejected with the reason.
  *
  * Method: files with their expected text, or with a part of the message; a file that is read in
@@ -52,11 +52,7 @@ files_are_decoded_to_utf8(void **state)
         {BYTES("\xef\xbb\xbfM\xc3\xbcller"), NULL, "Müller"},
         {BYTES("\xff\xfeM\0\xfc\0"), NULL, "Mü"},
         {BYTES("\xfe\xff\0M\0\xfc"), NULL, "Mü"},
-        {BYTES("i\0d\0\n\0"), NULL, "id\n"},
-        {BYTES("\0i\0d\0\n"), NULL, "id\n"},
-        {BYTES("M\xfcller; Stra\xdf"
-               "e"),
-         NULL, "Müller; Straße"},
+        {BYTES("i\0d\0\n\0"), "UTF-16LE", "id\n"},
         {BYTES("Gen\xe8ve"), "windows-1252", "Genève"},
         {BYTES("Dvo\xf8\xe1k"), "windows-1250", "Dvořák"},
         {BYTES("\xef\xbb\xbfM\xc3\xbcller"), "windows-1252",
@@ -79,7 +75,7 @@ files_are_decoded_to_utf8(void **state)
 }
 
 static void
-ambiguous_and_invalid_files_are_rejected(void **state)
+invalid_files_are_rejected(void **state)
 {
     (void)state;
     static const struct {
@@ -87,30 +83,16 @@ ambiguous_and_invalid_files_are_rejected(void **state)
         size_t size;
         const char *encoding, *part;
     } table[] = {
-        {BYTES("a\nGen\xe8ve\n"), NULL,
-         "word in line 2:\n  --encoding windows-1252  'Genève'\n  --encoding windows-1250  "
-         "'Genčve'\n"},
-        {BYTES("Klient;Ilo\x9c\xe6\n"), NULL, "windows-1250  'Ilość'"},
-        {BYTES("I\xfe\xfdk"), NULL, "windows-1254  'Işık'"},
-        {BYTES("B\xe7rzi\xf2\xf0"), NULL, "windows-1257  'Bērziņš'"},
-        {BYTES("\xc8\xe2\xe0\xed \xcf\xe5\xf2\xf0\xee\xe2"), NULL, "windows-1251  'Иван'"},
-        {BYTES("\xc5\xeb\xe5\xed\xe7"), NULL, "windows-1253  'Ελενη'"},
-        {BYTES("M\x81ller"), NULL, "CP850         'Müller'"},
-        {BYTES("M\x9fller"), NULL, "MACINTOSH     'Müller'"},
-        /* The message quotes the word only up to the byte `[`, although in CP932 that byte is the
-         * second half of a character. */
-        {BYTES("\x83J\x83\x62\x83v\x81[\x83q"), NULL, "CP932         'カップ'"},
-        /* The first word is also valid UTF-8. */
-        {BYTES("\xc2\xb7 \xb1\xb1\xbe\xa9 \xc9\xcf\xba\xa3"), NULL, "GB18030       '北京'"},
-        {BYTES("\xb0\xaa\xb6\xaf"), NULL, "BIG5          '高雄'"},
-        {BYTES("\xbc\xad\xbf\xef"), NULL, "CP949         '서울'"},
-        {BYTES("Иван Петров\n\xc8\xe2\xe0\xed\n"), NULL, "UTF-8 in line 1, but not in line 2"},
-        {BYTES("M\xc3\xbcller\nM\xfcller\n"), NULL,
-         "UTF-8 in line 1, but not in line 2 ('Müller')"},
-        {BYTES("\xef\xbb\xbf\nM\xfcller\n"), NULL, "has invalid characters in line 2"},
+        {BYTES("a\nM\xfcller\n"), NULL,
+         "is not valid UTF-8 in line 2; save it as UTF-8, or name its encoding:\n  --encoding"},
+        {BYTES("M\xc3\xbcller\nM\xfcller\n"), NULL, "is not valid UTF-8 in line 2"},
+        {BYTES("i\0d\0\n\0"), NULL, "--encoding UTF-16LE"},
+        {BYTES("\0i\0d\0\n"), NULL, "is not valid UTF-8 in line 1"},
+        {BYTES("M\x81ller"), "windows-1252", "is not valid windows-1252 in line 1"},
+        {BYTES("\xef\xbb\xbf\nM\xfcller\n"), "windows-1252", "is not valid UTF-8 in line 2"},
         {BYTES("\xff\xfe\0\xd8"
                "a\0"),
-         NULL, "has invalid characters in line 1"},
+         NULL, "is not valid UTF-16LE in line 1"},
         {BYTES("a"), "latin-one", "unknown encoding 'latin-one'"},
         {BYTES("PK\x03\x04 and so on"), NULL, "save the table as CSV"},
     };
@@ -160,7 +142,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(files_are_decoded_to_utf8),
-        cmocka_unit_test(ambiguous_and_invalid_files_are_rejected),
+        cmocka_unit_test(invalid_files_are_rejected),
         cmocka_unit_test(long_files_are_read_completely_and_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,7 +13,7 @@
 #include "machine/machine.h"
 
 /* Reads a file, or standard input if `path` is "-", as UTF-8. `encoding` is the value of
- * --encoding, or NULL to detect it. Returns false after printing why the file is unreadable. */
+ * --encoding, or NULL for UTF-8. Returns false after printing why the file is unreadable. */
 bool definition_read(const char *path, const char *encoding, struct buf *out);
 
 /* Compiles a definition and returns its machine, or NULL if the definition has errors. `others`

@@ -159,7 +159,7 @@ read_file(const char *path, char why_out[INPUT_WHY_SIZE])
 {
     struct keys *keys = NULL;
     struct buf text = {0};
-    struct input *input = input_open(path, NULL, why_out);
+    struct input *input = input_open(path, "UTF-8", why_out);
     if (input == NULL) {
         return NULL;
     }

@@ -112,7 +112,7 @@ apply_file(rd_kafka_conf_t *conf, const char *path, bool warns)
 {
     char why[INPUT_WHY_SIZE];
     struct buf text = {0};
-    struct input *input = input_open(path, NULL, why);
+    struct input *input = input_open(path, "UTF-8", why);
     bool is_valid = input != NULL && input_read_all(input, RELAY_SETTINGS_BYTES_MAX, &text) &&
                     text.size <= RELAY_SETTINGS_BYTES_MAX;
     if (!is_valid) {

@@ -1,10 +1,8 @@
 /*
  * source: decodes text files that people have written, and finds characters that parsers reject.
  *
- * Editors save files as UTF-8, with or without a byte-order mark, as UTF-16, or in the 8-bit code
- * page of their country. Word processors and web pages replace ordinary spaces, quotes and hyphens
- * by similar characters. A parser then fails somewhere after such a character, with an error that
- * does not show the cause.
+ * Word processors and web pages replace ordinary spaces, quotes and hyphens by similar characters.
+ * A parser then fails somewhere after such a character, with an error that does not show the cause.
  *
  * Thread: any; pure.
  */
@@ -20,9 +18,8 @@
 /* Returns `text` without the byte-order mark at its start, if there is one. */
 struct bytes source_without_mark(struct bytes text);
 
-/* Decodes a file. `*text_out` is its text in UTF-8 without a byte-order mark. It points into
- * `file`, or into `out` if the file had another encoding. A file in a code page is decoded only if
- * all its words are unambiguous (source_word_is_clear()). If the file cannot be decoded, returns
+/* Decodes a file, which is UTF-8, or UTF-16 with a byte-order mark. `*text_out` is its text in
+ * UTF-8 without the mark, and points into `file` or `out`. If the file cannot be decoded, returns
  * false and the position of the first invalid byte in `*at_out`. */
 bool source_decode(struct bytes file, struct buf *out, struct bytes *text_out, size_t *at_out);
 
@@ -34,14 +31,6 @@ size_t source_read_word(struct bytes file, char *out, size_t out_size);
 /* Overwrites lines that begin with ``` with spaces. Such lines surround code that was copied from
  * Markdown. They are not removed, so that line numbers stay the same. */
 void source_blank_fences(uint8_t *text, size_t size);
-
-/* Returns whether a word in an unknown code page is unambiguous. It must read the same in all
- * European code pages with Latin letters: Windows-1250, -1252, -1254, -1257 and ISO 8859-1, -2 and
- * -15. `Müller` does, but `Genève` could also be `Genčve`. A word is also ambiguous if an accented
- * letter is in the wrong case, as in `REPéBLICA`. That word may be `REPÚBLICA` in a code page of
- * DOS or an old Mac, where the same bytes stand for other letters. A word is a sequence of ASCII
- * letters and bytes from 0x80 on. */
-bool source_word_is_clear(struct bytes word);
 
 /* Returns the line and the column of the byte at `at`. Both start at 1; columns are in bytes. Lines
  * end with LF, CRLF or CR. */

@@ -1,14 +1,9 @@
 /*
- * input: reads a text file in any common encoding, as UTF-8 with '\n' as line break.
+ * input: reads a text file as UTF-8, with '\n' as line break.
  *
- * A byte-order mark identifies UTF-8 and UTF-16. A file without one is scanned before its first
- * byte is returned:
- *   - If all of it is valid UTF-8, it is UTF-8.
- *   - If every word reads the same in all European code pages (`Müller`), the file is windows-1252.
- *   - Otherwise the file is rejected, because a guess could store wrong text. The message shows a
- *     word in the possible encodings (`Genève`, `Genčve`), each with the option that selects it.
- * Because the scan comes first, the caller never processes a part of a file that is then rejected
- * for its encoding.
+ * The file is UTF-8, unless a byte-order mark or the caller names another encoding. All of it is
+ * checked first, so the caller never processes a part of a file that is then rejected for its
+ * encoding.
  *
  * Thread: one at a time. Memory: 256 KiB. Standard input and pipes are copied to a temporary file.
  */
@@ -25,8 +20,9 @@ struct input;
 enum { INPUT_WHY_SIZE = 1536 };
 
 /* Opens the file at `path`; "-" is standard input. `encoding` is a name that iconv knows, or NULL
- * to detect it. On failure, returns NULL and fills `why`, which completes a sentence that begins
- * with the name of the file, without a full stop. */
+ * if the user has omitted --encoding. A program without that option passes "UTF-8". On failure,
+ * returns NULL and fills `why`, which completes a sentence that begins with the name of the file,
+ * without a full stop. */
 struct input *input_open(const char *path, const char *encoding, char why[INPUT_WHY_SIZE]);
 void input_close(struct input *input); /* `input` may be NULL. */
 

@@ -41,7 +41,7 @@ enum {
 struct record_options {
     const char *program;       /* The program's name, which begins each message. */
     const char *path;          /* "-" for standard input. */
-    const char *encoding;      /* NULL to detect the encoding (tools/input.h). */
+    const char *encoding;      /* NULL for UTF-8 (tools/input.h). */
     const char *const *maps;   /* COLUMN=ATTRIBUTE, as for --map of `order import`. */
     const char *const *states; /* OLD=NEW renames a state; STATE alone is the default state. */
     const char *const *wheres; /* COLUMN=VALUE selects rows; see records_check_wheres(). */

@@ -7,7 +7,8 @@
 #include "tables/values.h"
 
 enum {
-    HEADER_ROWS_MAX = 20, /* Rows searched for the header; usually few rows precede it. */
+    HEADER_ROWS_USUAL = 20,
+    HEADER_ROWS_MAX = 1000,
     TITLE_SIZE_MAX = 256,
 };
 
@@ -32,6 +33,7 @@ struct csv {
     struct buf titles;
     struct cell title_spans[CSV_COLUMNS_MAX];
     uint32_t columns_count, names_count;
+    uint32_t added_count; /* The columns that a file of refused rows adds to its original. */
     /* For each name passed to csv_open(), its column, or -1 if the table has no such column. */
     int32_t *columns;
 };
@@ -304,13 +306,14 @@ count_titles(const struct csv *csv, const char *const *names, uint32_t count)
 /* Reads the first rows with each delimiter, and selects the delimiter and the row with the most
  * titles. Returns the number of these titles. */
 static uint32_t
-find_header(struct csv *csv, const char *const *names, uint32_t count, char *delimiter_out)
+search_rows(struct csv *csv, uint32_t rows, const char *const *names, uint32_t count,
+            char *delimiter_out)
 {
     static const char delimiters[] = ",;\t|";
     uint32_t most = 0;
     for (size_t i = 0; i < sizeof delimiters - 1; i++) {
         restart_csv(csv, delimiters[i]);
-        for (uint32_t row = 1; row <= HEADER_ROWS_MAX && read_row(csv); row++) {
+        for (uint32_t row = 1; row <= rows && read_row(csv); row++) {
             uint32_t found = count_titles(csv, names, count);
             if (found > most) {
                 most = found;
@@ -320,6 +323,15 @@ find_header(struct csv *csv, const char *const *names, uint32_t count, char *del
         }
     }
     return most;
+}
+
+/* A statement can begin with pages of notices, of which one may look like a title. But below a row
+ * with two titles, a better row is a second header, which must not hide the rows above it. */
+static uint32_t
+find_header(struct csv *csv, const char *const *names, uint32_t count, char *delimiter_out)
+{
+    uint32_t most = search_rows(csv, HEADER_ROWS_USUAL, names, count, delimiter_out);
+    return most >= 2 ? most : search_rows(csv, HEADER_ROWS_MAX, names, count, delimiter_out);
 }
 
 /* Copies the column titles from the current row, and finds the column for each of `names`. */
@@ -337,6 +349,9 @@ read_header(struct csv *csv, const char *const *names, uint32_t count, char why[
     csv->columns_count = csv->count;
     for (uint32_t i = 0; i < csv->count; i++) {
         int32_t name = csv_find_name(csv->cells[i], names, count);
+        size_t prefix = strlen(CSV_ADDED_PREFIX);
+        csv->added_count += csv->cells[i].size > prefix &&
+                            memcmp(csv->cells[i].data, CSV_ADDED_PREFIX, prefix) == 0;
         csv->title_spans[i] = csv->spans[i];
         if (name >= 0 && csv->columns[name] >= 0) {
             (void)snprintf(why, CSV_WHY_SIZE,
@@ -477,14 +492,14 @@ holds_rows(const struct csv *csv, uint32_t column)
             reached++;
             is_prose = is_prose && i + 1 < cell.size && cell.data[i + 1] == ' ';
         } else if (cell.data[i] == '\n' && (i == 0 || cell.data[i - 1] != '\n')) {
-            if (reached + 1 != csv->count) {
+            if (reached + 1 + csv->added_count != csv->count) {
                 return false;
             }
             reached = 0;
             has_break = true;
         }
     }
-    return has_break && reached == column && !is_prose && csv->count > 1;
+    return has_break && reached == column && !is_prose && csv->count > 1 + csv->added_count;
 }
 
 /* Two stray quotes in one column join their rows, and the result still fits the header. */

@@ -45,11 +45,12 @@ exclusions_add_id(struct exclusions *exclusions, struct bytes id, bool is_select
         seen_find(is_selected ? &exclusions->excluded : &exclusions->selected, key) == 0) {
         return;
     }
+    uint64_t excluded_line = seen_find(&exclusions->excluded, key);
+    (void)seen_add(&exclusions->split, key, excluded_line);
     if (++result->split <= SPLIT_LISTED_MAX) {
         buf_format(&result->split_names, "%s'", result->split > 1 ? ", " : "");
         text_show(&result->split_names, bytes_text(key));
-        buf_format(&result->split_names, "' (line %llu)",
-                   (unsigned long long)seen_find(&exclusions->excluded, key));
+        buf_format(&result->split_names, "' (line %llu)", (unsigned long long)excluded_line);
     } else if (result->split == SPLIT_LISTED_MAX + 1) {
         buf_format(&result->split_names, " and more");
     }
@@ -102,6 +103,7 @@ exclusions_free(struct exclusions *exclusions)
     for (uint32_t i = 0; i < RECORD_WHERES_MAX; i++) {
         json_decref(exclusions->counts[i]);
     }
+    seen_free(&exclusions->split);
     json_decref(exclusions->result.values);
     buf_free(&exclusions->result.split_names);
 }

@@ -13,6 +13,7 @@ struct exclusions {
     struct record_exclusions result;
     json_t *counts[RECORD_WHERES_MAX]; /* For each condition, the rows by value; may be NULL. */
     struct seen selected, excluded;    /* The ids that have such a row. */
+    struct seen split; /* The ids that have both, with the line of an excluded row. */
 };
 
 /* Counts a row that the condition with this index excludes. */

@@ -320,22 +320,58 @@ skips_row(const struct records *records, const struct csv_row *row, enum row_rol
                        : role == ROW_RULE   ? "a separator line"
                        : role == ROW_FOOTER ? "a footer"
                                             : NULL;
-    if (what != NULL && !records->is_comparing) {
+    if (what != NULL && !records->is_comparing && !records->is_rewound) {
         fprintf(stderr, "Ignoring line %llu, %s.\n", (unsigned long long)row->line, what);
     }
     return what != NULL;
 }
 
+static uint64_t
+find_stray_quote(const struct records *records, const struct csv_row *row)
+{
+    return records->is_export ? 0 : row->stray_quote_line;
+}
+
+/* Also returns the excluded rows that read_table_row() rejects: a stray quote may hide selected
+ * rows, and the file of refused rows needs all rows of a split order. */
 static bool
 next_selected_row(struct records *records, struct csv *csv, struct csv_row *row_out)
 {
     while (csv_next(csv, row_out)) {
-        records_report_stray_quote(records, row_out); /* It may hide rows that are selected. */
-        if (selection_has_row(&records->selection, row_out)) {
+        if (selection_has_row(&records->selection, row_out) ||
+            find_stray_quote(records, row_out) != 0 || records_find_split(records, row_out) != 0) {
             return true;
         }
     }
     return false;
+}
+
+/* Reads a row, and rejects it if its order would get wrong values or only some of its items. */
+static void
+read_table_row(struct records *records, struct record *record, const struct csv_row *row)
+{
+    unsigned long long quote = find_stray_quote(records, row), previous = records->stray_quote_line;
+    unsigned long long split = records_find_split(records, row);
+    records->stray_quote_line = quote;
+    if (quote != 0) {
+        (void)record_reject(record,
+                            "the quote in line %llu is closed only in a later row; remove it, or "
+                            "if the cell really has these lines, use a JSON file",
+                            quote);
+    } else if (previous != 0 && previous < row->line && records->columns.items_count > 0) {
+        (void)record_reject(record, "the quote in line %llu may hide items of this order",
+                            previous);
+    } else if (split != 0) {
+        (void)record_reject(
+            record,
+            "--where excludes line %llu, which is part of this order; select all of "
+            "its rows, or delete those that it should not have",
+            split);
+    }
+    read_row(records, record, row);
+    if (quote != 0 || split != 0) {
+        (void)json_object_clear(record->attributes); /* They are no evidence for `joined`. */
+    }
 }
 
 static bool
@@ -372,7 +408,7 @@ read_next(struct records *records, struct record *record_out)
                                         "file if it is an order");
     }
     if (records->csv != NULL) {
-        read_row(records, record_out, &row);
+        read_table_row(records, record_out, &row);
     } else {
         records->is_export = json_object_get(item.value, "machine_version") != NULL &&
                              json_object_get(item.value, "seq") != NULL;
@@ -591,6 +627,21 @@ records_next(struct records *records, struct record *record_out)
     }
     QO_POST(record_out->problem != NULL || (record_out->id != NULL && !needs_state));
     return true;
+}
+
+void
+records_rewind(struct records *records)
+{
+    QO_PRE(!records->has_next);
+    if (records->csv != NULL) {
+        csv_rewind(records->csv);
+    } else {
+        items_close(records->items);
+        records->items = records_open_items(records);
+    }
+    seen_free(&records->seen);
+    records->follows_missing_id = false;
+    records->is_rewound = true;
 }
 
 const char *

@@ -34,7 +34,7 @@ struct records {
 
     struct selection selection;
     struct exclusions exclusions;
-    uint64_t stray_quotes, stray_quote_line; /* Those found so far, and the last one. */
+    uint64_t stray_quote_line; /* That of the previous row (csv.h), or 0. */
 
     struct columns columns;
     struct layout layout;        /* Of a table. */
@@ -47,6 +47,7 @@ struct records {
     bool has_next;
     bool follows_missing_id; /* The row before `next` has no id. */
     bool is_comparing;       /* A pass before the last one is running, and prints no rows. */
+    bool is_rewound;
     /* For each id, the rows that are not adjacent to the order's first rows. Each is the JSON text
      * of [line, problem, cells], which is smaller than the values. NULL if they are not joined. */
     json_t *distant_rows;
@@ -106,6 +107,9 @@ void records_read_request_id_member(const struct records *records, struct record
  * column. `id_column` is -1 for JSON. A table must be at its first row, and is there again
  * afterwards. */
 bool records_check_selection(struct records *records, int32_t id_column);
+/* Returns the line of a row that --where excludes from this row's otherwise selected order, or 0.
+ */
+uint64_t records_find_split(const struct records *records, const struct csv_row *row);
 /* Merges `more`, which is the next row of the same order, into `record`. */
 void records_join(struct records *records, struct record *record, struct record *more);
 /* Reads the rest of the table to fill `distant_rows`. */
@@ -121,8 +125,6 @@ void records_report_missing_values(const struct records *records, const struct s
 /* Returns false, after printing the problem, if a --map names a column or key that is missing.
  * `is_present` has an element for each name of a map (columns.h). */
 bool records_check_maps(const struct records *records, const char *word, const bool *is_present);
-/* Warns of the row's stray quote, if it has one that no earlier pass has reported. */
-void records_report_stray_quote(struct records *records, const struct csv_row *row);
 /* Begins a pass over a JSON file. */
 struct items *records_open_items(const struct records *records);
 /* Opens the table and finds out what each column contains. Returns EXIT_OK, or another exit status

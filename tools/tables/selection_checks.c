@@ -1,4 +1,4 @@
-/* Checks the options --where (selection.h) against the whole file, and reports a status column that
+/* Checks the options --where (selection.h) against the whole file, and rejects a status column that
  * they ignore: providers list declined attempts next to payments. Thread: main. */
 #include <stdio.h>
 #include <string.h>
@@ -220,6 +220,19 @@ find_id_member(void *id_out, const struct member *member)
     }
 }
 
+/* Some shops write the id only in an order's first row. A row of totals has no id either. */
+static bool
+names_item(const struct records *records, const struct csv_row *row)
+{
+    const struct layout *layout = &records->layout;
+    bool has_name = false, unused = false;
+    for (const struct field *field = layout->fields; field < layout->fields + layout->count;
+         field++) {
+        has_name = has_name || (field->has_name && row->cells[field->name_source].size > 0);
+    }
+    return has_name && row_role(layout, records->csv, row, &unused) != ROW_TOTALS;
+}
+
 /* Only the rows of a resource, and the rows of an imported table, are parts of a whole. */
 static void
 observe_part(struct records *records, struct pass *pass, int32_t id_column, bool is_selected)
@@ -227,9 +240,10 @@ observe_part(struct records *records, struct pass *pass, int32_t id_column, bool
     bool has_resources = records->options->rows_are_resources;
     if (id_column >= 0 && (has_resources || !records->options->rows_are_steps)) {
         struct bytes id = selection_cell(&records->selection, &pass->row, (uint32_t)id_column);
-        /* Some shops write the id only in an order's first row. */
         if (id.size > 0 || has_resources) {
             (void)snprintf(pass->id, sizeof pass->id, "%.*s", BYTES_FORMAT(id));
+        } else if (is_selected || !names_item(records, &pass->row)) {
+            return;
         }
         exclusions_add_id(&records->exclusions, bytes_text(pass->id), is_selected, pass->row.line);
     } else if (has_resources) {
@@ -239,15 +253,17 @@ observe_part(struct records *records, struct pass *pass, int32_t id_column, bool
     }
 }
 
-static void
-warn_split_orders(const struct record_exclusions *excluded)
+uint64_t
+records_find_split(const struct records *records, const struct csv_row *row)
 {
-    fprintf(stderr,
-            "warning: --where excludes some rows of %llu selected order%s: %.*s. Their items and "
-            "values, such as a total, are not imported; to import whole orders, select by a "
-            "column of the order.\n",
-            (unsigned long long)excluded->split, excluded->split == 1 ? "" : "s",
-            BYTES_FORMAT(excluded->split_names));
+    const struct selection *selection = &records->selection;
+    char id[QO_ID_MAX + 1];
+    if (records->exclusions.result.split == 0 || records->options->rows_are_resources) {
+        return 0;
+    }
+    struct bytes cell = selection_cell(selection, row, (uint32_t)selection->id_column);
+    (void)snprintf(id, sizeof id, "%.*s", BYTES_FORMAT(cell));
+    return seen_find(&records->exclusions.split, id);
 }
 
 /* Fills `exclusions`, and prints the decisions that may surprise the user. A file of refused rows
@@ -288,9 +304,6 @@ count_excluded(struct records *records, int32_t id_column, bool has_refused_rows
         warn_no_match(records);
     } else if (rows > 0 && !has_refused_rows) {
         warn_unmatched_values(records);
-    }
-    if (excluded->split > 0 && !records->options->rows_are_resources) {
-        warn_split_orders(excluded);
     }
 }
 
@@ -377,13 +390,11 @@ check_status(const struct records *records, json_t *titles)
     records_put_word(&text, bytes_text(title), "=VALUE");
     buf_format(&text, ", or all rows with --map ");
     records_put_word(&text, bytes_text(title), "=");
-    fprintf(stderr, "%s: %s '%s', which has %.*s.\n",
-            options->rows_are_creations ? options->program : "warning",
-            options->rows_are_creations ? "nothing was sent, because no option names the column"
-                                        : "rows are sent regardless of the column",
-            title, BYTES_FORMAT(text));
+    fprintf(stderr,
+            "%s: nothing was sent, because no option names the column '%s', which has %.*s.\n",
+            options->program, title, BYTES_FORMAT(text));
     buf_free(&text);
-    return !options->rows_are_creations;
+    return false;
 }
 
 bool

@@ -5,7 +5,7 @@
 #include "records_state.h"
 #include "tools/text.h"
 
-enum { TITLE_SHOWN = 64, STRAY_QUOTES_SHOWN = 10 };
+enum { TITLE_SHOWN = 64 };
 
 const char *
 records_default_state(const struct record_options *options)
@@ -311,22 +311,6 @@ report_lines_above(const struct records *records)
                 (unsigned long long)lines[0], (unsigned long long)lines[1]);
     } else if (lines[0] != 0) {
         fprintf(stderr, "Ignoring line %llu above the header.\n", (unsigned long long)lines[0]);
-    }
-}
-
-void
-records_report_stray_quote(struct records *records, const struct csv_row *row)
-{
-    if (row->stray_quote_line <= records->stray_quote_line) {
-        return;
-    }
-    records->stray_quote_line = row->stray_quote_line;
-    if (++records->stray_quotes <= STRAY_QUOTES_SHOWN) {
-        fprintf(stderr,
-                "line %llu: warning: a quote is closed only in a later row, so these rows are read "
-                "as one, with cells of both. If they are separate rows, remove the quote%s.\n",
-                (unsigned long long)row->stray_quote_line,
-                records->stray_quotes == STRAY_QUOTES_SHOWN ? ". Further ones are not listed" : "");
     }
 }
 

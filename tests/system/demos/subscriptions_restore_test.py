@@ -81,7 +81,7 @@ class Restore(shop.Shop):
         self.waived.add((order, timestamp(start)))
         self.imported.append({"id": order, "state": "ACTIVE", "cents": CENTS, "started_at": timestamp(start),
                               "periods": 1, "renews_at": timestamp(months_later(start, 1))})
-        self.import_rows("subscription", self.imported[-1:])
+        self.import_rows("subscription", self.imported[-1:], options="--accept expired")
         self.renew(order)
 
     def renew(self, order):
@@ -172,7 +172,7 @@ class Restore(shop.Shop):
         subscriptions = self.listed("subscription")  # These and the invoices stand for the shop's logs.
         invoices = list(self.listed("invoice").values())
         self.restore()
-        self.import_rows("subscription", self.imported, token=None)
+        self.import_rows("subscription", self.imported, token=None, options="--accept expired")
         for order in sorted(self.changed):
             self.correct_subscription(subscriptions[order], invoices)
         self.load(list(self.books.payments.values()), token=None)

@@ -126,7 +126,7 @@ class Imports(Subscriptions):
                  "renews_at": timestamp(months_later(START, count))}
                 for order, count in (("current", 4), ("owed", 2), ("skipped", 2), ("ignored", 2))]
         result = self.ctl("order", "import", "-", "--machine", "subscription", "--state", "ACTIVE",
-                          input="".join(json.dumps(row) + "\n" for row in rows))
+                          "--accept=expired", input="".join(json.dumps(row) + "\n" for row in rows))
         self.assertIn("3 timeouts expired before the import", result.stderr)
         self.send("owed", "renew")
         self.amend("skipped", renews_at=timestamp(months_later(START, 4)))
@@ -144,7 +144,7 @@ class WrongImports(Subscriptions):
                 for order, start, count in (("low", begun, 1), ("high", begun, 3),
                                             ("day", begun + DAY, 2), ("amended", START, 0))]
         self.ctl("order", "import", "-", "--machine", "subscription", "--state", "ACTIVE",
-                 input="".join(json.dumps(row) + "\n" for row in rows))
+                 "--accept=expired", input="".join(json.dumps(row) + "\n" for row in rows))
         self.ctl("order", "amend", "amended", "--reason", "import", "-a", f"renews_at:={timestamp(due)}")
         self.advance(months_later(due, 3))
         self.assertEqual(self.billed(), {row["id"]: periods(due, 4) for row in rows})

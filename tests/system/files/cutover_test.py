@@ -1,5 +1,6 @@
 """
-Goal: an import reports exactly the timeouts that the cluster will not fire, and its advice works.
+Goal: an import reports exactly the timeouts that the cluster will not fire, and needs consent for them.
+Its advice works.
 Method: import small files into one node, and compare the reports with the orders' deadlines.
 """
 
@@ -24,6 +25,7 @@ events:
   renew:  {from: ACTIVE, set: {due_at: due_at + 30d}}
   end:    {from: [TRIAL, ACTIVE], to: ENDED}
 """
+ACCEPT = "--accept=expired"
 DAY = 86_400_000_000
 
 
@@ -54,19 +56,51 @@ class Cutover(harness.Test):
                  f"undated,TRIAL,,,\nended,ENDED,,{start - DAY},\nrefused,ACTIVE,,{start - DAY},perhaps\n")
         expected = [("both", "ACTIVE", "remind", start - 4 * DAY), ("old", "TRIAL", "end", start - 3 * DAY),
                     ("one", "ACTIVE", "remind", start - 2 * DAY), ("both", "ACTIVE", "renew", start - DAY)]
-        for options in (["--dry-run"], []) * 2:
+        for options in ["--dry-run"], []:
+            self.assertEqual(self.expired(table, *options, status=4), expected)
+        self.ctl("order", "get", "later", status=1)
+        for options in [ACCEPT, "--dry-run"], [ACCEPT], ["--dry-run"], []:
             self.assertEqual(self.expired(table, *options, status=1), expected)
         self.assertEqual([self.order(order)["deadline"] for order in ("both", "old", "one")],
                          [None, None, {"at": start + DAY, "event": "renew"}])
         self.ctl("order", "transition", "both", "renew")
         self.assertEqual(self.order("both")["deadline"], {"at": start + 26 * DAY, "event": "remind"})
 
+    def test_one_new_order_among_many_needs_consent(self):
+        table = "id,state,entered_at\n" + "".join(f"m-{n},TRIAL,2020-01-01\n" for n in range(600))
+        self.load(table, ACCEPT)
+        messages = self.load(table + "m-new,TRIAL,2019-01-01\n", status=4).stderr
+        self.assertRegex(messages, '^1 timeout .* would never fire:\n  order "m-new".*\nexpired .*\n'
+                                   "Nothing was changed.* --accept expired\n$")
+        self.load(table, "--accept=stock", status=2)
+
+    def test_the_check_changes_no_rows_or_messages(self):
+        self.assertEqual(self.load("id,state\nk-1,TRIAL\n---\n").stderr.count("Ignoring line 3"), 1)
+        self.assertIn("1 imported", self.load('{"id": "k-2", "state": "TRIAL"}').stdout)
+
+    def test_an_export_shows_which_timeouts_have_fired(self):
+        self.cluster.at(1).call("order.create", id="x", machine="plan", attributes={"due_at": now() + DAY})
+        self.ctl("order", "transition", "x", "start", "-a", "card=visa")
+        harness.eventually(lambda: self.order("x")["version"] == 3, what="the reminder")
+        lines = self.ctl("order", "export", "plan", "-o", "jsonl").stdout.splitlines()
+        order, = (one for one in map(json.loads, lines) if one["id"] == "x")
+        self.load(json.dumps(order | {"id": "x-copy"}), "--keep-versions")
+        pending = {"at": now() - 2 * DAY, "event": "remind"}
+        self.load(json.dumps(order | {"id": "x-late", "deadline": pending}), "--keep-versions", status=4)
+
+    def test_a_deadline_that_passes_during_the_import_is_no_success(self):
+        start = now()
+        entered = {f"slow-{n}": start - 7 * DAY + n * 3000 for n in range(10, 1000, 3)}
+        table = "id,state,entered_at\n" + "".join(f"{order},TRIAL,{at}\n" for order, at in entered.items())
+        done = self.load(table, "-o", "json", status=None)
+        self.assertEqual(done.returncode != 0, "expired" in json.loads(done.stdout), done.stderr)
+
     def test_each_timeout_is_either_reported_or_fired(self):
         """The timeouts fall due around the time of the import. All are due at the time of the rerun."""
         start = now()
         entered = {f"race-{n}": start - 7 * DAY + n * 10_000 for n in range(-5, 100)}
         table = "id,state,entered_at\n" + "".join(f"{order},TRIAL,{at}\n" for order, at in entered.items())
-        reported = self.expired(table)
+        reported = self.expired(table, ACCEPT)
         harness.eventually(lambda: not any(self.order(order)["deadline"] for order in reversed(entered)),
                            what="the timeouts")
         self.assertEqual([one[0] for one in reported],
@@ -77,7 +111,7 @@ class Cutover(harness.Test):
     def test_the_warning_shows_the_latest_timeouts(self):
         years = self.rng.sample(range(1975, 2020), 45)
         table = "id,state,entered_at\n" + "".join(f"y-{year},TRIAL,{year}-01-01\n" for year in years)
-        warning = self.load(table).stderr
+        warning = self.load(table, ACCEPT).stderr
         self.assertIn("45 timeouts expired before the import, and will not fire.", warning)
         self.assertEqual(re.findall(r'order "(.*)": `end` was due at (.*)', warning),
                          [(f"y-{year}", f"{year}-01-08T00:00:00Z") for year in range(2010, 2020)])
@@ -94,7 +128,7 @@ class Cutover(harness.Test):
                             input=b"id,state,due_at\nlate,ACTIVE,2020-01-01\n").stderr
 
         put(1)
-        warning = load()
+        warning = load(ACCEPT)
         put(2)
         for options in [], ["--dry-run"]:
             self.assertIn("skipped the timeouts of 1 existing order.", load(*options))

@@ -356,9 +356,12 @@ class Orders(Files):
         table = "id,state,since\ne-1,offen,2 days ago\ne-2,offen,2024-01-01\ne-3,bezahlt,\n"
         words = ("-m", "late", "--map", "since=entered_at", "--state", "offen=OPEN", "--state",
                  "bezahlt=PAID")
-        message = "The timeout of OPEN has expired for 2 orders: `expire` follows at once."
-        self.assertIn(message, self.load(0, table, *words, "--events", "--dry-run")[1])
-        self.assertIn(message, self.load(0, table, *words, "--events")[1])
+        message = "2 timeouts expired before the import, and would fire at once"
+        self.assertIn(message, self.load(4, table, *words, "--events", "--dry-run")[1])
+        self.assertIn(message, self.load(4, table, *words, "--events")[1])
+        self.ctl("order", "get", "e-3", status=1)
+        words += ("--accept", "expired")
+        self.load(0, table, *words, "--events")
         placed = table.replace("e-1", "e-4").replace("e-2", "e-5").replace("e-3", "e-6")
         self.assertIn("2 timeouts expired before the import", self.load(0, placed, *words)[1])
         self.assertIsNone(self.order("e-4")["deadline"])

@@ -112,20 +112,21 @@ class Money(harness.Test):
             self.send(status, "id,back\nf1,5\nf2,5\n", f"--state RETURNED --map back*{factor}=refund")
             self.assertEqual(self.stored("refund", "f1 f2"), refunds)
 
-    def test_a_choice_of_events_is_reported(self) -> None:
+    def test_a_choice_of_events_is_refused(self) -> None:
         self.load(0, "id,total\ng1,900\ng2,900\n")
-        for more in "--dry-run", "":
-            out, err = self.send(0, "id\ng1\ng2\n", f"--state CANCELLED {more}")
-            self.assertIn("2 by the event `abandon`", out)
-            self.assertEqual(err, "line 2: warning: several events lead from PAID to CANCELLED; using "
-                                  "`abandon`, not `cancel`. Choose with --event.\n")
+        for more in "--dry-run", "", "--event abandon --event cancel":
+            out, err = self.send(1, "id\ng1\ng2\n", f"--state CANCELLED {more}")
+            self.assertIn("2 refused", out)
+            self.assertIn("line 2: several events lead from PAID to CANCELLED (`abandon`, `cancel`); choose "
+                          "one with --event.\n", err)
 
-    def test_an_import_reports_its_choice_of_events(self) -> None:
-        table = "id,state,total,refund\ni1,RETURNED,9,9\ni2,CANCELLED,9,\ni3,CANCELLED,8,\n"
+    def test_an_import_refuses_a_choice_of_events(self) -> None:
+        table = "id,state,total,refund\ni1,RETURNED,9,9\ni2,CANCELLED,9,\n"
         self.assertEqual(self.load(0, table, more="--dry-run"), "")
         for more in "--events --dry-run", "--events":
-            (warning,) = self.load(0, table, more=more).splitlines()
-            self.assertIn("line 3: warning: using the event `abandon`, not `cancel`, to reach", warning)
+            (refusal,) = self.load(1, table, more=more).splitlines()
+            self.assertIn("line 3: both `abandon` and `cancel` lead", refusal)
+        self.ctl("order", "get", "i2", status=1)
 
     def test_event_and_reason(self) -> None:
         self.load(0, "id,total\nh,900\n")

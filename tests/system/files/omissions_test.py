@@ -1,6 +1,6 @@
 """
-Goal: a command that reads a file reports the rows that it has skipped, excluded or joined, and stays
-silent about a correct file.
+Goal: a command that reads a file refuses doubtful rows, reports those that it has skipped or excluded, and
+stays silent about a correct file.
 Method: small files for one node. As in send_test.py, a dry run must predict each real run.
 """
 
@@ -39,40 +39,70 @@ class Outdated(Bills):
     def states(self, orders: str) -> str:
         return " ".join(self.client.call("order.get", id=self.name + order)["state"] for order in orders)
 
+    def events(self, order: str) -> str:
+        history = self.client.call("order.history", id=self.name + order)["events"]
+        return " ".join(event["event"] for event in history[1:])
+
     def test_newest_first(self) -> None:
-        rows = SCANS + "@a,VAN,2025-03-04T07:00Z, @a,DEPOT,2025-03-03T22:00Z, @b,VAN,2025-03-04T07:00Z,"
+        rows = "@a,VAN,2025-03-04T07:00Z, @a,DEPOT,2025-03-03T22:00Z,Linz @b,VAN,2025-03-04T07:00Z,"
         for moved in 2, 0:
-            messages = self.send(rows, moved=moved)
-            self.assertEqual(messages.count("Skipping 1 outdated row (the first is on line 3)"), 2)
-            self.assertNotIn("warning", messages)
+            self.send(SCANS + rows, moved=moved)
+        for moved in 2, 0:
+            self.send(SCANS + "@a,VAN,2025-03-06, @a,DEPOT,2025-03-05,Wels " + rows, moved=moved)
+        self.assertEqual(self.events("a"), "load fail load")
         late = self.table(SCANS + "@b,DEPOT,2025-03-03,")
-        sums = json.loads(self.ctl("order", "send", "-", "-ojson", input=late).stdout)
-        self.assertEqual((sums["unchanged"], sums["outdated"]), (1, 1))
+        out, err = self.ctl("order", "send", "-", "-ojson", input=late)
+        self.assertEqual([json.loads(out)[key] for key in ("unchanged", "outdated")], [1, 1])
+        self.assertIn("Skipping 1 outdated row (the first is on line 2)", err)
         self.assertEqual(self.states("ab"), "VAN VAN")
 
-    def test_values_and_new_states_are_sent(self) -> None:
-        self.send(SCANS + "@c,VAN,2025-03-04,", moved=1)
-        for rows in "@a,VAN,2025-03-04, @a,DEPOT,2025-03-03,Linz", "@b,VAN,2025-03-04, @b,SHOP,2025-03-03,":
-            self.assertIn("line 3: warning: the file is not sorted", self.send(SCANS + rows, moved=2))
-            self.assertEqual(self.send(SCANS + rows), "")
-        self.assertIn("the files are not sorted", self.send(SCANS + "@c,SHOP,2025-03-03,", moved=1))
-        self.assertEqual(self.states("abc"), "DEPOT SHOP SHOP")
+    def test_any_sequence_has_the_same_result(self) -> None:
+        scans = "DEPOT", "DEPOT", "VAN", "DEPOT", "DEPOT", "VAN", "SHOP", "DONE"
+        rows = [f"@{order},{state},2025-03-0{day},{'Linz' * (state == 'DEPOT')}"
+                for order in "abcdef" for day, state in enumerate(scans, 1)]
+        for moved in 30, 0:
+            self.rng.shuffle(rows)
+            self.send(SCANS + " ".join(rows), moved=moved)
+        self.assertEqual(set(map(self.events, "abcdef")), {"load fail load divert deliver"})
 
-    def test_rows_that_may_be_newer_are_sent(self) -> None:
+    def test_outdated_values_and_new_states_are_refused(self) -> None:
+        self.send(SCANS + "@a,VAN,2025-03-04,", moved=1)
+        for row in "@a,DEPOT,2025-03-03,Linz", "@a,SHOP,2025-03-03,":
+            self.assertIn("a later row was already sent", self.send(SCANS + row, refused=1))
+            self.send(self.file.read_text(), refused=1)
+        self.assertEqual(self.events("a"), "load")
+
+    def test_ties_follow_the_direction_of_the_file(self) -> None:
+        for rows, moved in (("@a,SHOP,2025-03-04, @a,VAN,2025-03-04, @a,DEPOT,2025-03-03,", 2),
+                            ("@b,SHOP,2025-03-04, @b,VAN,2025-03-04, @c,VAN,2025-03-03,", 3),
+                            ("@d,VAN,2025-03-04, @d,SHOP,2025-03-04, @e,DEPOT,2025-03-01, "
+                             "@e,VAN,2025-03-02,", 3)):
+            self.send(SCANS + rows, moved=moved)
+            self.send(SCANS + rows)
+        self.assertEqual(self.states("abd"), "SHOP SHOP SHOP")
+
+    def test_refused_ties_are_not_reversed_again(self) -> None:
+        self.send(SCANS + "@x,SHOP,2025-03-04, @x,VAN,2025-03-04, @y,VAN,2025-03-03,", refused=3)
+        self.create("x", "y")
+        self.send(self.file.read_text(), moved=3)
+
+    def test_rows_that_may_be_newer_keep_their_places(self) -> None:
         """In Berlin, 2025-10-26 has 25 hours, and 2025-03-30 has 23."""
         times = {"a": ("2025-03-04T07:00", "2025-03-04"), "b": ("2025-03-04T07:00:30", "2025-03-04T07:00"),
                  "c": ("2025-10-26T23:30", "2025-10-26"), "d": ("2025-03-04", ""),
                  "e": ("2025-03-04", "2025-03-04"), "f": ("2025-03-31", "2025-03-30")}
-        rows = " ".join(f"@{order},VAN,{van}, @{order},DEPOT,{depot},"
-                        for order, (van, depot) in times.items())
-        self.assertNotIn("warning", self.send(SCANS + rows, "--time-zone Europe/Berlin", moved=11))
+        for order, (van, depot) in times.items():
+            rows = f"{SCANS}@{order},VAN,{van}, @{order},DEPOT,{depot},"
+            self.send(rows, "--time-zone Europe/Berlin", moved=1 if order == "f" else 2)
         self.assertEqual(self.states("abcdef"), "DEPOT " * 5 + "VAN")
 
-    def test_a_refused_row_outdates_nothing(self) -> None:
-        self.send(SCANS + "@a,VAN,2025-03-01, @a,DEPOT,2025-03-02,", moved=2)
-        rows = SCANS + "@a,DONE,2025-03-04T12:00Z, @a,VAN,2025-03-04T07:00Z, @a,DEPOT,2025-03-03,"
-        self.assertIn("not sorted", self.send(rows, moved=1, refused=1))
-        self.assertEqual(self.states("a"), "VAN")
+    def test_rows_with_request_ids_are_sorted_too(self) -> None:
+        self.define(PARCEL + "  scan: {from: DEPOT, accepts: [place]}", 8)
+        self.create("x")
+        rows = "id,entered_at,place,Scan @x,2025-03-04,Wels,2 @x,2025-03-03,Linz,1"
+        for moved in 2, 0:
+            self.send(rows, "--event scan --request-id-column Scan --assume-new", moved=moved)
+        self.assertEqual(self.client.call("order.get", id=self.name + "x")["attributes"], {"place": "Wels"})
 
     def test_sorted_files_grow_silently(self) -> None:
         rows = SCANS + "@a,DEPOT,2025-03-01, @a,VAN,2025-03-02, @a,DEPOT,2025-03-03, "
@@ -122,12 +152,17 @@ class Files(Charges):
         words = "--state NEW --map Qty=goods[SKU] --where Item=open"
         rows = "id,cents,SKU,Qty,Item @b,5,mug,1,open @b,,tea,1, @c,5,mug,1,sent @c,,tea,1,sent "
         self.assertNotIn("warning", self.run_file("import", rows, words))
-        rows += " ".join(f"@{n},5,mug,1,sent @{n},5,tea,1,open @{n},5,pot,1,sent" for n in range(7))
-        for more in " --dry-run", " -o json":
-            self.assertRegex(self.run_file("import", rows, words + more),
-                             r"7 selected orders: '\w+0' \(line 6\), .*4' \(line 18\) and more")
+        rows += "@x,5,mug,1,sent @x,,tea,1,open @y,5,mug,1,open"
+        for more in " --dry-run", f" --refused {self.file}":
+            output = self.run_file("import", rows, words + more, 1)
+            self.assertRegex(output, "1 refused(?s:.*)line 6: --where excludes line 6, which is part")
+        self.assertIn("1 refused", self.run_file("import", self.file.read_text(), words, 1))
+        self.ctl("order", "get", self.name + "x", status=1)
         rows = "id,cents,SKU,Qty,Item @x,5,mug,1,open ,,tea,1,sent"
-        self.assertIn("of 1 selected order", self.run_file("import", rows, words + " --dry-run"))
+        self.assertIn("excludes line 3", self.run_file("import", rows, words, 1))
+        for more in words, "--state NEW --where Item=open":
+            rows = "id,cents,SKU,Qty,Item @z,5,mug,1,open @w,5,mug,1,open ,10,,2,"
+            self.run_file("import", rows, more + " --dry-run")
         rows = "id,part,Tx,Status @a,5,r-1,Done @a,5,r-2,Failed"
         self.assertEqual(self.send(rows, REFUND + "--where Status=Done", moved=1), "")
 
@@ -136,12 +171,25 @@ class Files(Charges):
                      '@b, "Bill 1, 5\n@d, TV 55", 7\n'):
             for delimiter in ",;|":
                 rows = ("id,sale,cents\n" + text).replace(",", delimiter)
-                for command, words in ("send", CREATE), ("import", "--state NEW -o json --where cents=5"):
-                    output = self.run_file(command, rows, words + " --dry-run")
-                    self.assertEqual(output.count("line 2: warning: a quote is closed"), 1)
-        rows = "id,sale,cents\n" + '@b,"x,5\n@d,y",5\n' * 30
-        output = self.run_file("import", rows, "--state NEW --keep-equal-rows")
-        self.assertEqual(output.count("a quote is closed"), 10)
+                for command, words in ("send", CREATE), ("import", "--state NEW --where cents=5"):
+                    output = self.run_file(command, rows, words, 1)
+                    self.assertEqual(output.count("line 2: the quote in line 2 is closed only"), 1)
+        self.send('id,sale,cents\n@b,"x,5\n@d,y",5\n', CREATE, refused=1)
+        self.send(self.file.read_text(), CREATE, refused=1)
+        self.send(json.dumps({"id": "@b", "sale": "x,5\nd,y", "cents": 5}) + "\n", CREATE, moved=1)
+        rows = 'id,SKU,Qty,cents\n@c,"mug,1,5\n@d,TV 55",1,5\n@d,tea,1,5\n@e,tea,1,5\n'
+        output = self.run_file("import", rows, "--state NEW --map Qty=goods[SKU]", 1)
+        self.assertRegex(output, "1 imported(?s:.*)line 4: the quote in line 2 may hide items")
+
+    def test_a_status_column_must_be_named(self) -> None:
+        rows = "id,part,Tx,Status @a,5,r-1,Failed"
+        for words in REFUND, "--state NEW ":
+            self.assertIn("nothing was sent", self.run_file("send", rows, words, 2))
+        self.send(rows, REFUND + "--map Status=", moved=1)
+
+    def test_a_header_below_many_notices(self) -> None:
+        rows = "Sale\n" + "A notice, in prose\n\n" * 400 + "id;cents\n@b;5\n"
+        self.assertIn("Ignoring lines 1 to 800 above", self.send(rows, CREATE, moved=1))
 
     def test_cells_with_line_breaks(self) -> None:
         cells = "Floor 2, left\nHill Road 1, Town", "Eva Doe\nHill Road 1, 1010, Town", "1,2\n3,4", "a\nb"

@@ -159,10 +159,10 @@ class Selection(Charges):
         self.send(rows, CREATE + "--where attributes.status=paid", moved=0)
         self.send(rows, CREATE + "--map status=", moved=1)
 
-    def test_events_only_warn(self) -> None:
+    def test_events_need_it_too(self) -> None:
         rows = "id,part,Tx,Status @a,5,r-1,Done @a,5,r-2,Failed"
         self.assertNotIn("warning", self.send(rows, REFUND + "--where Status=Done", moved=1))
-        self.assertRegex(self.send(rows, REFUND, moved=1), "warning: .*'Done', 'Failed'")
+        self.assertRegex(self.run_file("send", rows, REFUND, 2), "nothing was sent.*'Done', 'Failed'")
 
     def test_other_rows_are_not_checked(self) -> None:
         rows = "id,cents,Type,Status @b,5,sale,Paid @b,$0.30,fee,Paid @c,6,sale,SETTLED ,x,sale,Failed End"
@@ -170,6 +170,7 @@ class Selection(Charges):
         self.assertIn("first in line 6", self.send(rows, CREATE + words, moved=2))
         self.assertIn("2 rows: 0 sent, 2 already sent, 0 refused; --where excluded 3 other rows\n",
                       self.run_file("send", rows, CREATE + words))
+        rows = rows.replace("@b,$", "@f,$")  # An import refuses a part of an order.
         self.assertRegex(self.run_file("import", rows, words + " --state NEW -o json"), '"excluded": ?3')
 
     def test_shifted_cells_are_refused(self) -> None:

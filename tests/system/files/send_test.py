@@ -137,13 +137,13 @@ class Send(Bills):
         self.assertIn("no event `remnid`", self.send("id,state @a,LATE", "--event remnid", refused=1))
         self.assertEqual(self.paid(), 500)
 
-    def test_late_payment_in_the_middle_of_a_cumulative_file(self) -> None:
+    def test_late_payment_in_a_cumulative_file(self) -> None:
         first, last = DATED + "@a,PART,500,2025-02-01 ", "@a,LATE,,2025-03-01 "
         late = "@a,LATE,,2025-02-05 @a,PART,30,2025-02-09 "
         self.send(first + last, moved=2)
-        self.assertIn("a later one was", self.send(first + late + last, refused=1))
-        self.send(first + last + late, moved=1)
-        self.assertEqual(self.paid(), 530)
+        for rows in first + late + last, first + last + late:
+            self.assertIn("a later one was", self.send(rows, refused=1))
+        self.assertEqual(self.paid(), 500)
 
     def test_changed_amount_stays_refused(self) -> None:
         self.send(DATED + "@a,PART,5,2025-01-01", moved=1)
@@ -323,6 +323,21 @@ class OldRuns(Bills):
             self.assertIn("refused with --run", self.send(rows, refused=1))
             rows = self.file.read_text()
         self.assertEqual(self.paid(), 0)
+
+
+class Descending(Bills):
+    nodes = 1
+
+    def test_rows_that_0_9_0_has_sent_in_the_sequence_of_the_file(self) -> None:
+        """It numbered equal times from the top, and those rows are now reversed."""
+        rows = DATED + "@a,PART,7,2025-02-01 @a,LATE,,2025-02-01 @a,PART,5,2025-02-01 @a,LATE,,2025-01-01"
+        self.event("pay", attributes={"cents": 7}, request_id="send-0-62d0957210000-41a79353-1")
+        self.event("remind", request_id="send-0-62d0957210000-d8493912-1")
+        self.event("pay", attributes={"cents": 5}, request_id="send-0-62d0957210000-41a79353-2")
+        self.event("remind")
+        self.send(rows)
+        self.send(rows.replace(DATED, DATED + "@a,PART,100,2025-03-01 "), moved=1)
+        self.assertEqual(self.paid(), 112)
 
 
 class LongValues(Bills):

@@ -147,9 +147,10 @@ class Shop(Restoring):
         self.shell(f"quorderctl --secret-file secret order undo --since '1h ago' --id {order} {options} "
                    "--reason wrong", token, statuses)
 
-    def import_rows(self, machine, rows, token="operator"):
+    def import_rows(self, machine, rows, token="operator", options=""):
         (self.folder / "rows.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
-        self.shell(f"quorderctl --secret-file secret order import rows.jsonl --machine {machine}", token)
+        self.shell(f"quorderctl --secret-file secret order import rows.jsonl --machine {machine} {options}",
+                   token)
 
     def move_in(self, count):
         """Imports paid sales. The first payment is partly refunded, and the import misses the last one."""

@@ -106,6 +106,19 @@ print_expired_timeout(const struct expired_timeout *timeout)
 }
 
 void
+expired_print(struct expired *expired, const char *fate)
+{
+    size_t count = 0;
+    const struct expired_timeout *timeouts = keep_latest(expired, &count);
+    fprintf(stderr, "%llu timeout%s expired before the import, and %s%s:\n",
+            (unsigned long long)expired->total, expired->total == 1 ? "" : "s", fate,
+            expired->total > EXPIRED_PRINTED_MAX ? ". The latest are" : "");
+    for (size_t i = count > EXPIRED_PRINTED_MAX ? count - EXPIRED_PRINTED_MAX : 0; i < count; i++) {
+        print_expired_timeout(&timeouts[i]);
+    }
+}
+
+void
 expired_warn(struct expired *expired)
 {
     if (expired->unknown > 0) {
@@ -118,14 +131,7 @@ expired_warn(struct expired *expired)
     if (expired->total == 0) {
         return;
     }
-    size_t count = 0;
-    const struct expired_timeout *timeouts = keep_latest(expired, &count);
-    fprintf(stderr, "%llu timeout%s expired before the import, and will not fire%s:\n",
-            (unsigned long long)expired->total, expired->total == 1 ? "" : "s",
-            expired->total > EXPIRED_PRINTED_MAX ? ". The latest are" : "");
-    for (size_t i = count > EXPIRED_PRINTED_MAX ? count - EXPIRED_PRINTED_MAX : 0; i < count; i++) {
-        print_expired_timeout(&timeouts[i]);
-    }
+    expired_print(expired, "will not fire");
     fprintf(stderr, "After the import, check each order's history. If its event is still "
                     "outstanding, run `quorderctl order transition ID EVENT`.\n"
                     "A recurring timeout then fires for every missed period. To skip those, set "
@@ -135,7 +141,7 @@ expired_warn(struct expired *expired)
                 "-o json lists only the latest %d. To list all, split the file, and run the "
                 "command again for each part.\n",
                 EXPIRED_LISTED_MAX);
-    } else if (expired->total > count) {
+    } else if (expired->total > reported_max(expired)) {
         fprintf(stderr, "To list all, run the command again with -o json.\n");
     }
 }

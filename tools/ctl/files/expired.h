@@ -27,6 +27,9 @@ bool expired_has_any(const struct record *record, int64_t at_us);
 /* Adds the skipped timeouts of a record that was imported at `at_us`. The record's machine must
  * outlive `expired`. */
 void expired_add(struct expired *expired, const struct record *record, int64_t at_us);
+/* Prints the latest timeouts to standard error; there must be one. `fate` is a phrase such as "will
+ * not fire". */
+void expired_print(struct expired *expired, const char *fate);
 /* Prints a warning to standard error, unless no timeout has expired. */
 void expired_warn(struct expired *expired);
 /* Sets the keys `expired` and `expired_timeouts`, unless no timeout has expired. */

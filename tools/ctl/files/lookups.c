@@ -1,7 +1,10 @@
 /* See lookups.h. Thread: main. */
 #include "files/lookups.h"
 
+#include "calls.h"
+#include "cli/failures.h"
 #include "common/assert.h"
+#include "common/clock.h"
 #include "tools/json.h"
 #include "tools/pending.h"
 #include "tools/results.h"
@@ -66,4 +69,22 @@ lookups_run(struct ctl *ctl, const char *method, json_t *requests, const char *c
         qo_result_free(result);
     }
     return failed;
+}
+
+int
+lookups_read_clock(struct ctl *ctl, int64_t *offset_us_out)
+{
+    struct qo_request *request = qo_request_new("ping", QO_EFFECT_NONE);
+    int64_t asked_us = clock_wall_us();
+    struct qo_result *result = ctl_call(ctl, request);
+    int status = ctl_check_result(ctl, result);
+    if (status == EXIT_OK) {
+        json_t *times = json_of_result(result);
+        int64_t log_us = json_integer_at(times, "at"), clock_us = json_integer_at(times, "clock");
+        *offset_us_out = (log_us > clock_us ? log_us : clock_us) - asked_us;
+        json_decref(times);
+    }
+    qo_result_free(result);
+    qo_request_free(request);
+    return status;
 }

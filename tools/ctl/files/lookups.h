@@ -1,5 +1,6 @@
 /*
- * lookups: pipelines many read requests that all call the same protocol method.
+ * lookups: pipelines many read requests that all call the same protocol method, and reads the
+ * cluster's clock.
  *
  * Thread: main.
  */
@@ -16,5 +17,8 @@
  * first failed read, which the caller frees. `ctl->client` must already be open. */
 struct qo_result *lookups_run(struct ctl *ctl, const char *method, json_t *requests,
                               const char *const *keys, json_t *answers);
+
+/* Sets the cluster's time minus that of this host. Returns an exit status. */
+int lookups_read_clock(struct ctl *ctl, int64_t *offset_us_out);
 
 #endif

@@ -672,23 +672,20 @@ plan_find(struct plans *plans, uint16_t state, json_t *attributes, const struct 
     return *plan_out != NULL;
 }
 
-void
-plan_warn_of_choices(struct plans *plans, const struct plan *plan, uint16_t state, uint64_t line)
+bool
+plan_check_choices(const struct machine *machine, const struct plan *plan, char why[PLAN_WHY_SIZE])
 {
-    const struct machine *machine = plans->machine;
     for (const struct plan_step *step = plan->steps + 1; step < plan->steps + plan->count; step++) {
-        if (step->has_alternative && !plans->has_warned[step->event]) {
-            plans->has_warned[step->event] = true;
-            fprintf(
-                stderr,
-                "line %llu: warning: using the event `%.*s`, not `%.*s`, to reach %.*s. To choose, "
-                "import such orders in an earlier state, then use `order send --event`.\n",
-                (unsigned long long)line,
-                BYTES_FORMAT(machine_event_name(machine, (uint16_t)step->event)),
-                BYTES_FORMAT(machine_event_name(machine, step->alternative)),
-                BYTES_FORMAT(machine_state_name(machine, state)));
+        if (step->has_alternative) {
+            (void)snprintf(why, PLAN_WHY_SIZE,
+                           "both `%.*s` and `%.*s` lead towards the order's state; import it in an "
+                           "earlier state, then choose with `order send --event`",
+                           BYTES_FORMAT(machine_event_name(machine, (uint16_t)step->event)),
+                           BYTES_FORMAT(machine_event_name(machine, step->alternative)));
+            return false;
         }
     }
+    return true;
 }
 
 struct qo_attributes *

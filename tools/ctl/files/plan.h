@@ -65,14 +65,13 @@ struct plans {
     const struct machine *machine;
     struct kept_plan *kept;
     uint32_t count, capacity;
-    bool has_warned[QO_EVENTS_MAX]; /* The choice of this event was reported. */
 };
 bool plan_find(struct plans *plans, uint16_t state, json_t *attributes,
                const struct plan **plan_out, char why[PLAN_WHY_SIZE]);
-/* Warns once of each event that has an alternative, because their effects may differ. The plan
- * leads the order in `line` into `state`. */
-void plan_warn_of_choices(struct plans *plans, const struct plan *plan, uint16_t state,
-                          uint64_t line);
+/* Returns false and fills `why` if an event has an alternative, because their effects may differ.
+ */
+bool plan_check_choices(const struct machine *machine, const struct plan *plan,
+                        char why[PLAN_WHY_SIZE]);
 /* Checks that an order with these attributes can be placed directly in `state`. `*step_out` is then
  * a creation that brings all these attributes. If the check fails, returns false with the reason in
  * `why`. */

@@ -1,5 +1,5 @@
 /*
- * Sends the rows of a file in batches, in the sequence of the file. See sending.h.
+ * Sends the rows of a file in batches, in the sequence of sequence.h. See sending.h.
  *
  * A batch normally has one row of each order. But a row with a past time can leave its order with a
  * timeout that is already due. The order's next rows then follow in the same batch, as a *chain*,
@@ -153,32 +153,14 @@ block_later_rows(const struct row *row)
 }
 
 static void
-report_outdated(struct sending *sending, const struct step *step, bool has_moved)
-{
-    const struct row *row = step->row;
-    if (!has_moved && step->record.problem == NULL && !row->has_values) {
-        bool is_first = sending->outdated++ == 0 || row->line < sending->outdated_line;
-        sending->outdated_line = is_first ? row->line : sending->outdated_line;
-    } else if (row->age == AGE_BEFORE_EARLIER_ROW) {
-        sending_warn(sending, row->line,
-                     "the file is not sorted by time, so orders can end in an outdated state; "
-                     "sort it oldest first, send it again, and check these orders");
-    } else if (has_moved) {
-        sending_warn(sending, row->line,
-                     "the files are not sorted by time, so orders can end in an outdated state; "
-                     "check those whose rows are older than a row of an earlier file");
-    }
-}
-
-static void
 finish_step(struct sending *sending, struct step *step, bool has_moved)
 {
     step->row->is_done = true;
     if (step->is_outdated) {
-        report_outdated(sending, step, has_moved);
+        bool is_first = sending->outdated++ == 0 || step->row->line < sending->outdated_line;
+        sending->outdated_line = is_first ? step->row->line : sending->outdated_line;
     }
     if (step->record.problem != NULL) {
-        rows_ignore_time(step->row);
         row_carry_id(step->row, &step->record);
         refused_add(&sending->refused, &step->record);
     } else if (has_moved) {

@@ -1,5 +1,4 @@
-/* Reads the cluster's clock, and the orders of rows with their histories. See sending.h. Thread:
- * main. */
+/* Reads the orders of rows, and their histories. See sending.h. Thread: main. */
 #include <string.h>
 
 #include "bulk/window.h"
@@ -12,24 +11,6 @@
 #include "tables/values.h"
 #include "tools/json.h"
 #include "tools/results.h"
-
-int
-sending_read_clock(struct sending *sending)
-{
-    struct qo_request *request = qo_request_new("ping", QO_EFFECT_NONE);
-    int64_t asked_us = clock_wall_us();
-    struct qo_result *result = ctl_call(sending->ctl, request);
-    int status = ctl_check_result(sending->ctl, result);
-    if (status == EXIT_OK) {
-        json_t *times = json_of_result(result);
-        int64_t log_us = json_integer_at(times, "at"), clock_us = json_integer_at(times, "clock");
-        sending->clock_offset_us = (log_us > clock_us ? log_us : clock_us) - asked_us;
-        json_decref(times);
-    }
-    qo_result_free(result);
-    qo_request_free(request);
-    return status;
-}
 
 int64_t
 sending_expired_us(const struct sending *sending)

@@ -337,7 +337,7 @@ has_entered(const struct matching *matching, int32_t state, const struct past_ev
 static bool
 was_skipped(const struct matching *matching, const struct row *row, const struct past_event *next)
 {
-    return next != NULL && !row->is_carried && row->id.time_us <= next->id.time_us &&
+    return next != NULL && !row->is_carried && (!row_is_dated(row) || next->id.time_us != 0) &&
            (next->from == row->state ||
             (has_entered(matching, row->state, next) &&
              !can_reach(matching->sending->versions.latest, next->from, row->state, 1)));
@@ -576,8 +576,9 @@ repeats_find(struct sending *sending, struct row *first, json_t *order, json_t *
     judge_unclaimed_rows(&matching);
     find_inserted_rows(&matching);
     limit_dated_rows(&matching);
-    rows_compare_times(first, find_latest_row(&matching));
+    int64_t latest_us = find_latest_row(&matching);
     for (struct candidate *one = matching.rows; one < matching.rows_end; one++) {
+        one->row->is_outdated = row_is_dated(one->row) && one->row->until_us <= latest_us;
         json_decref(one->attributes);
     }
     mem_free(matching.rows);

@@ -60,7 +60,7 @@ read_carried_id(struct row *row, struct record *record)
             (void)record_reject(record,
                                 "the row was sent and then undone; to resend it, " ROW_ADVICE);
         } else if (id.run != 0) {
-            /* Without its run, the row cannot be told from an equal one that was booked. */
+            /* Without its run, the row looks the same as an equal one that was booked. */
             (void)record_reject(record,
                                 "the row was refused with --run, which no longer exists; if "
                                 "the order's history does not have it, " ROW_ADVICE);
@@ -106,41 +106,6 @@ find_period_end(const struct record *record)
         return date_next_day(record->entered_day);
     }
     return record->entered_us + (record->entered_us % MINUTE_US == 0 ? MINUTE_US : 1);
-}
-
-/* Stops at a row whose value is right already, because the later ones follow from it. */
-static void
-set_newest_times(struct row *first, int64_t newest_us)
-{
-    for (struct row *row = first; row != NULL && row->newest_us != newest_us; row = row->next) {
-        row->newest_us = newest_us;
-        if (row->is_valid && row->id.time_us != 0 && row->id.time_us > newest_us) {
-            newest_us = row->id.time_us;
-        }
-    }
-}
-
-void
-rows_ignore_time(struct row *refused)
-{
-    if (refused->is_valid && refused->id.time_us != 0 && refused->id.time_us > refused->newest_us) {
-        set_newest_times(refused->next, refused->newest_us);
-    }
-}
-
-void
-rows_compare_times(struct row *first, int64_t sent_us)
-{
-    int64_t latest_us = INT64_MIN;
-    set_newest_times(first, sent_us);
-    for (struct row *row = first; row != NULL; row = row->next) {
-        if (row->is_valid && row->id.time_us != 0) {
-            row->age = row->until_us <= latest_us ? AGE_BEFORE_EARLIER_ROW
-                       : row->until_us <= sent_us ? AGE_BEFORE_EARLIER_FILE
-                                                  : AGE_IN_SEQUENCE;
-            latest_us = row->id.time_us > latest_us ? row->id.time_us : latest_us;
-        }
-    }
 }
 
 static struct row
@@ -217,6 +182,7 @@ link_rows(struct rows *rows)
         if (first != 0) {
             rows->list[last[first - 1]].next = &rows->list[i];
         }
+        rows->list[i].is_first = first == 0;
         last[first != 0 ? first - 1 : i] = i;
     }
     mem_free(last);

@@ -59,25 +59,22 @@ id_is_hidden(const struct id_use *use)
  */
 #define ROW_ADVICE "send it and all later files with --request-id-column"
 
-/* Whether a row is certainly older than an earlier row of the same order. */
-enum row_age { AGE_IN_SEQUENCE, AGE_BEFORE_EARLIER_ROW, AGE_BEFORE_EARLIER_FILE };
-
 struct row {
     struct row_id id; /* Unless `is_carried`, repeats.h sets the ordinal. */
     struct row *next; /* The next row of the same order, or NULL. */
     struct id_use use;
     uint64_t line;
     int64_t until_us;  /* The end of the period that `id.time_us` stands for, such as a day. */
-    int64_t newest_us; /* The latest time of an earlier row that was not refused. */
     uint64_t version;  /* The order's event that `match` refers to. */
     size_t offset;     /* In `rows->text`. */
     uint32_t size;     /* The size of the attributes as JSON. */
     uint32_t siblings; /* The other rows of the original file that may equal this one. */
     int32_t state;
     enum row_match match;
-    enum row_age age;
-    bool is_carried; /* The id comes from a file of refused rows. */
-    bool was_undone; /* According to that file. */
+    bool is_first;    /* No row links to this one. */
+    bool is_outdated; /* It is certainly older than a row that an earlier file has sent. */
+    bool is_carried;  /* The id comes from a file of refused rows. */
+    bool was_undone;  /* According to that file. */
     bool is_valid;
     bool has_values; /* The row has an attribute, such as an amount. */
     bool has_passed; /* The order has been in the row's state. */
@@ -105,12 +102,6 @@ const char *rows_request_id(const struct rows *rows, const struct row *row);
 struct record rows_record(const struct rows *rows, const struct row *row);
 /* Stores the row's id in its record, for the file of refused rows. */
 void row_carry_id(const struct row *row, struct record *record);
-
-/* Sets `age` and `newest_us` of `first` and all later rows of its order. `sent_us` is the latest
- * time of a row that an earlier file has sent, or INT64_MIN. */
-void rows_compare_times(struct row *first, int64_t sent_us);
-/* A refused row outdates no later row: its time may be wrong, or it may depend on that row. */
-void rows_ignore_time(struct row *refused);
 
 /* Reports whether a time distinguishes the row from an equal one in a later file. */
 static inline bool

@@ -45,7 +45,7 @@ struct step {
     int64_t since_us;        /* When the order entered the state of the row, or 0 for now. */
     bool is_early;           /* `since_us` is before the order entered its present state. */
     bool has_passed;         /* The order is known to have been in the state of the row. */
-    bool is_outdated;        /* The row changes the state, but is older than one before it. */
+    bool is_outdated;        /* The row is skipped, because a later one has been sent. */
     bool blocks_order;       /* The row may be a repeat, so the later rows are in doubt too. */
 };
 
@@ -63,8 +63,6 @@ bool step_predict(const struct sending *sending, const struct step *step, json_t
 
 /* -- reads.c; `int` is an exit status -- */
 
-/* Sets `clock_offset_us`. */
-int sending_read_clock(struct sending *sending);
 /* Returns the time up to which retention may have removed events, or INT64_MIN without `keep`. */
 int64_t sending_expired_us(const struct sending *sending);
 /* Appends the orders of up to QO_IDS_MAX rows to `orders`, with null for each missing one. */

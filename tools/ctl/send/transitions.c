@@ -12,6 +12,7 @@
 #include "calls.h"
 #include "cli/failures.h"
 #include "common/assert.h"
+#include "files/lookups.h"
 #include "machine/outline.h"
 #include "send/sending.h"
 #include "send/stored.h"
@@ -406,7 +407,7 @@ sending_run_transitions(struct sending *sending)
     struct transitions *batch = mem_zalloc(sizeof *batch);
     const struct rows *rows = &sending->rows;
     int64_t printed_us = 0;
-    int status = sending_read_clock(sending);
+    int status = lookups_read_clock(sending->ctl, &sending->clock_offset_us);
     batch->sending = sending;
     for (size_t done = 0; done < rows->count && status == EXIT_OK; done += batch->count) {
         bulk_progress(&printed_us, "%zu %%: %zu of %zu rows", done * 100 / rows->count, done,

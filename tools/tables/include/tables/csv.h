@@ -21,6 +21,9 @@
 /* The byte-order mark. Spreadsheets read a table as UTF-8 only if it begins with one. */
 #define CSV_MARK "\xef\xbb\xbf"
 
+/* Begins the title of each column that a file of refused rows adds. */
+#define CSV_ADDED_PREFIX "refused_"
+
 enum { CSV_ROW_MAX = 1024 * 1024, CSV_COLUMNS_MAX = 1024, CSV_WHY_SIZE = 512 };
 
 struct csv;
@@ -35,7 +38,7 @@ struct csv_row {
 };
 
 /*
- * Opens a table and finds its header: the row, among the first 20, that contains the most of the
+ * Opens a table and finds its header: the row, among the first 1,000, that contains the most of the
  * `count` strings in `names`. If no row contains any of them, the header is the row with the most
  * non-empty cells. Returns NULL and fills `why` if the table is empty or two columns have the same
  * name. `why` completes a sentence that begins with the name of the file, without a full stop.

@@ -59,8 +59,7 @@ struct record_options {
      * be NULL. */
     const char *request_id_column;
     bool rows_are_creations; /* With `rows_are_steps`: a row needs neither of these. */
-    /* Warns about a status column that is not used. With `rows_are_creations`, it is an error. */
-    bool checks_status;
+    bool checks_status;      /* A status column that is not used is an error. */
     bool has_refused_ids;    /* Reads and writes RECORD_REFUSED_ID. */
     bool rows_are_resources; /* The id is in the column `name`, and rows may repeat it. */
     /* If set, each record is read with the version in its `machine_version`. The function returns
@@ -125,6 +124,9 @@ int records_begin(struct records *records, const struct machine *machine);
  * second. */
 bool records_next(struct records *records, struct record *record_out);
 const char *records_failure(const struct records *records);
+/* Returns to the first record, after records_next() has returned false. The ignored rows are not
+ * printed again. */
+void records_rewind(struct records *records);
 
 /* The rows of the whole file that `wheres` excludes. */
 struct record_exclusions {

@@ -68,8 +68,14 @@ class Outdated(Bills):
     def test_outdated_values_and_new_states_are_refused(self) -> None:
         self.send(SCANS + "@a,VAN,2025-03-04,", moved=1)
         for row in "@a,DEPOT,2025-03-03,Linz", "@a,SHOP,2025-03-03,":
-            self.assertIn("a later row was already sent", self.send(SCANS + row, refused=1))
+            self.assertIn("already reflects a later row", self.send(SCANS + row, refused=1))
             self.send(self.file.read_text(), refused=1)
+        self.assertEqual(self.events("a"), "load")
+
+    def test_scans_that_another_client_has_sent(self) -> None:
+        self.event("load")
+        self.send(SCANS + "@a,VAN,2025-03-04, @a,DEPOT,2025-03-03,")
+        self.send(SCANS + "@a,VAN,2025-03-04, @a,DEPOT,2025-03-03,Linz", refused=1)
         self.assertEqual(self.events("a"), "load")
 
     def test_ties_follow_the_direction_of_the_file(self) -> None:

@@ -560,6 +560,39 @@ find_latest_row(const struct matching *matching)
     return latest_us;
 }
 
+/* If another client has moved the order into the state of a row, the rows before both are history.
+ * Returns that time, or INT64_MIN. */
+static int64_t
+find_reached_row(const struct matching *matching)
+{
+    const struct past_event *entry = NULL;
+    int64_t row_us = INT64_MIN, entered_us = json_integer_at(matching->order, "entered_at");
+    for (const struct past_event *event = matching->events; event < matching->events_end; event++) {
+        entry = event->from != event->to ? event : entry;
+    }
+    if (entry == NULL || entry->from < 0 || entry->id.ordinal != 0) {
+        return INT64_MIN;
+    }
+    for (const struct candidate *one = matching->rows; one < matching->rows_end; one++) {
+        const struct row *row = one->row;
+        if (row->is_valid && row_is_dated(row) && row->state == entry->to) {
+            row_us = row->id.time_us;
+        }
+    }
+    return row_us < entered_us ? row_us : entered_us;
+}
+
+static void
+mark_outdated_rows(const struct matching *matching)
+{
+    int64_t sent_us = find_latest_row(matching), reached_us = find_reached_row(matching);
+    for (const struct candidate *one = matching->rows; one < matching->rows_end; one++) {
+        struct row *row = one->row;
+        row->is_outdated =
+            row_is_dated(row) && (row->until_us <= sent_us || row->until_us <= reached_us);
+    }
+}
+
 void
 repeats_find(struct sending *sending, struct row *first, json_t *order, json_t *history)
 {
@@ -576,9 +609,8 @@ repeats_find(struct sending *sending, struct row *first, json_t *order, json_t *
     judge_unclaimed_rows(&matching);
     find_inserted_rows(&matching);
     limit_dated_rows(&matching);
-    int64_t latest_us = find_latest_row(&matching);
+    mark_outdated_rows(&matching);
     for (struct candidate *one = matching.rows; one < matching.rows_end; one++) {
-        one->row->is_outdated = row_is_dated(one->row) && one->row->until_us <= latest_us;
         json_decref(one->attributes);
     }
     mem_free(matching.rows);

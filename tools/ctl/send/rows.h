@@ -72,7 +72,7 @@ struct row {
     int32_t state;
     enum row_match match;
     bool is_first;    /* No row links to this one. */
-    bool is_outdated; /* It is certainly older than a row that an earlier file has sent. */
+    bool is_outdated; /* It is certainly older than a row that its order reflects. */
     bool is_carried;  /* The id comes from a file of refused rows. */
     bool was_undone;  /* According to that file. */
     bool is_valid;

@@ -45,7 +45,7 @@ struct step {
     int64_t since_us;        /* When the order entered the state of the row, or 0 for now. */
     bool is_early;           /* `since_us` is before the order entered its present state. */
     bool has_passed;         /* The order is known to have been in the state of the row. */
-    bool is_outdated;        /* The row is skipped, because a later one has been sent. */
+    bool is_outdated;        /* The row is skipped, because its order reflects a later one. */
     bool blocks_order;       /* The row may be a repeat, so the later rows are in doubt too. */
 };
 

@@ -1,7 +1,7 @@
 # Reads and writes users' files of orders: spreadsheets and JSON.
 qo_module(tables
     SOURCES
-        amounts.c bounds.c cells.c columns.c counts.c csv.c dates.c exclusions.c first.c items.c join.c
+        amounts.c bounds.c cells.c columns.c counts.c csv.c dates.c exclusions.c first.c fragments.c items.c join.c
         members.c money.c operations.c record.c records.c refused.c request_ids.c rows.c
         seen.c selection.c selection_checks.c sizes.c survey.c table.c typed.c values.c
         versions.c

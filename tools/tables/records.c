@@ -326,52 +326,16 @@ skips_row(const struct records *records, const struct csv_row *row, enum row_rol
     return what != NULL;
 }
 
-static uint64_t
-find_stray_quote(const struct records *records, const struct csv_row *row)
-{
-    return records->is_export ? 0 : row->stray_quote_line;
-}
-
-/* Also returns the excluded rows that read_table_row() rejects: a stray quote may hide selected
- * rows, and the file of refused rows needs all rows of a split order. */
 static bool
 next_selected_row(struct records *records, struct csv *csv, struct csv_row *row_out)
 {
     while (csv_next(csv, row_out)) {
         if (selection_has_row(&records->selection, row_out) ||
-            find_stray_quote(records, row_out) != 0 || records_find_split(records, row_out) != 0) {
+            records_is_fragment(records, row_out)) {
             return true;
         }
     }
     return false;
-}
-
-/* Reads a row, and rejects it if its order would get wrong values or only some of its items. */
-static void
-read_table_row(struct records *records, struct record *record, const struct csv_row *row)
-{
-    unsigned long long quote = find_stray_quote(records, row), previous = records->stray_quote_line;
-    unsigned long long split = records_find_split(records, row);
-    records->stray_quote_line = quote;
-    if (quote != 0) {
-        (void)record_reject(record,
-                            "the quote in line %llu is closed only in a later row; remove it, or "
-                            "if the cell really has these lines, use a JSON file",
-                            quote);
-    } else if (previous != 0 && previous < row->line && records->columns.items_count > 0) {
-        (void)record_reject(record, "the quote in line %llu may hide items of this order",
-                            previous);
-    } else if (split != 0) {
-        (void)record_reject(
-            record,
-            "--where excludes line %llu, which is part of this order; select all of "
-            "its rows, or delete those that it should not have",
-            split);
-    }
-    read_row(records, record, row);
-    if (quote != 0 || split != 0) {
-        (void)json_object_clear(record->attributes); /* They are no evidence for `joined`. */
-    }
 }
 
 static bool
@@ -408,7 +372,11 @@ read_next(struct records *records, struct record *record_out)
                                         "file if it is an order");
     }
     if (records->csv != NULL) {
-        read_table_row(records, record_out, &row);
+        bool is_fragment = records_reject_fragment(records, record_out, &row);
+        read_row(records, record_out, &row);
+        if (is_fragment) {
+            (void)json_object_clear(record_out->attributes); /* They must not count for `joined`. */
+        }
     } else {
         records->is_export = json_object_get(item.value, "machine_version") != NULL &&
                              json_object_get(item.value, "seq") != NULL;

@@ -107,9 +107,14 @@ void records_read_request_id_member(const struct records *records, struct record
  * column. `id_column` is -1 for JSON. A table must be at its first row, and is there again
  * afterwards. */
 bool records_check_selection(struct records *records, int32_t id_column);
-/* Returns the line of a row that --where excludes from this row's otherwise selected order, or 0.
- */
-uint64_t records_find_split(const struct records *records, const struct csv_row *row);
+/* Reports whether the row has a stray quote, or belongs to an order that --where splits. Such a row
+ * is read even if it is excluded: the quote may hide selected rows, and the file of refused rows
+ * needs the whole order. */
+bool records_is_fragment(const struct records *records, const struct csv_row *row);
+/* Rejects such a row, and an item that follows a stray quote. Call it for each row in sequence.
+ * Returns whether the record has a problem. */
+bool records_reject_fragment(struct records *records, struct record *record,
+                             const struct csv_row *row);
 /* Merges `more`, which is the next row of the same order, into `record`. */
 void records_join(struct records *records, struct record *record, struct record *more);
 /* Reads the rest of the table to fill `distant_rows`. */

@@ -253,19 +253,6 @@ observe_part(struct records *records, struct pass *pass, int32_t id_column, bool
     }
 }
 
-uint64_t
-records_find_split(const struct records *records, const struct csv_row *row)
-{
-    const struct selection *selection = &records->selection;
-    char id[QO_ID_MAX + 1];
-    if (records->exclusions.result.split == 0 || records->options->rows_are_resources) {
-        return 0;
-    }
-    struct bytes cell = selection_cell(selection, row, (uint32_t)selection->id_column);
-    (void)snprintf(id, sizeof id, "%.*s", BYTES_FORMAT(cell));
-    return seen_find(&records->exclusions.split, id);
-}
-
 /* Fills `exclusions`, and prints the decisions that may surprise the user. A file of refused rows
  * has only some of the values that its original had. */
 static void

@@ -166,9 +166,8 @@ class Files(Charges):
         self.ctl("order", "get", self.name + "x", status=1)
         rows = "id,cents,SKU,Qty,Item @x,5,mug,1,open ,,tea,1,sent"
         self.assertIn("excludes line 3", self.run_file("import", rows, words, 1))
-        for more in words, "--state NEW --where Item=open":
-            rows = "id,cents,SKU,Qty,Item @z,5,mug,1,open @w,5,mug,1,open ,10,,2,"
-            self.run_file("import", rows, more + " --dry-run")
+        rows = "id,cents,SKU,Qty,Item @z,5,mug,1,open @w,5,mug,1,open ,10,,2,total"
+        self.assertIn("2 imported", self.run_file("import", rows, words))
         rows = "id,part,Tx,Status @a,5,r-1,Done @a,5,r-2,Failed"
         self.assertEqual(self.send(rows, REFUND + "--where Status=Done", moved=1), "")
 

@@ -258,7 +258,8 @@ class ArchiveChanges(Changes, Archive):
         self.wait_for(running, self.add())
         running.stop()
         stale, hold = record.read_text(), self.hold()
-        self.assertEqual(json.loads(stale), {key: self.contents()[-1][key] for key in ("epoch", "seq", "at")})
+        self.assertEqual(json.loads(stale), {key: self.contents()[-1][key] for key in ("epoch", "seq", "at")}
+                         | {"personal": True})
         running.start()
         last = self.add()
         self.wait_for(running, last)

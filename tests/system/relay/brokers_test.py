@@ -546,6 +546,7 @@ class RabbitMQ(Common, incoming.RabbitMQ, relay.Test):
         self.assertEqual(running.metric("waiting", "consumer"), 0)
 
     def test_wrong_ports_are_explained(self):
+        self.call("consumer.put", name="ports")
         address, port = self.broker.to("ports"), str(self.broker.port)
         for text, wrong in (("needs amqps://", address.replace(port, str(self.broker.tls_port))),
                             ("its port for TLS", address.replace("amqp:", "amqps:")),

@@ -172,7 +172,7 @@ def new_consumer(world, _):
     site.operate("quorderctl consumer put search --machine cart --from-seq 1")
     world.let_sales_pass(25)
     site.operate("quorderctl consumer run search --exec true --limit 1")
-    site.operate("quorderctl consumer remove search")
+    site.operate("quorderctl consumer remove search --accept backlog")
 
 
 def update(world, rng):

@@ -188,6 +188,7 @@ class Changes(Test):
     def test_undo_is_exempt(self):
         self.sell()
         self.call("order.transition", id=self.name, event="ship")
+        self.call("resource.put", kind="stock", name=self.name, capacity=1)
         self.call("order.amend", id=self.name, state="PAID", reason="wrong")
         last = self.call("order.history", id=self.name)["events"][-1]
         self.call("order.batch", atomic=True, operations=[

@@ -58,12 +58,12 @@ class Consuming(harness.Test):
         self.ctl("consumer", "reset", "mail", "--from-seq", "1")
         self.run_program(0, "--limit", "1", "--actor", "eva")
         self.run_program(1, "--wait", "1s")
-        self.ctl("consumer", "remove", "mail")
+        self.ctl("consumer", "remove", "mail", "--accept", "backlog")
         self.assertIn("consumer", self.ctl("consumer", "start", "mail", status=1).output)
 
     def test_the_length_of_a_lease(self):
         self.ctl("consumer", "put", "leased", "--lease", "5s")
-        self.addCleanup(self.ctl, "consumer", "remove", "leased")
+        self.addCleanup(self.ctl, "consumer", "remove", "leased", "--accept", "backlog")
         for wrong in ("999ms", "61m", "soon"):
             output = self.ctl("consumer", "put", "leased", "--lease", wrong, status=2).output
             self.assertIn("--lease must be", output)

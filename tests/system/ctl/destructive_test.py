@@ -92,14 +92,14 @@ class Objects(Comparison):
         self.check(backlog, f"consumer {verb} {verb} {options}")
 
     def test_consumer_put(self):
-        self.check(self.settings, "consumer put hook --url http://127.0.0.2:1/")
+        self.check(self.settings, "consumer put hook --url http://127.0.0.2:1/ --accept filter")
 
     def test_consumer_update(self):
         self.check(self.settings, "consumer update hook --enters NEW --worker '' --header '' --url ''")
 
     def test_consumer_remove(self):
-        self.check(self.settings, "consumer remove hook")
-        self.check_backlog("remove", "")
+        self.check(self.settings, "consumer remove hook --accept backlog")
+        self.check_backlog("remove", "--accept backlog")
 
     def test_consumer_reset(self):
         self.check_backlog("reset", "--since 2100-01-01")

@@ -127,4 +127,4 @@ class Repairing(harness.Test):
             self.ctl("consumer", "put", name, "--machine", self.machine, *words, token=self.admin)
         yield
         for name in filters:
-            self.ctl("consumer", "remove", name, token=self.admin)
+            self.ctl("consumer", "remove", name, "--accept", "backlog", token=self.admin)

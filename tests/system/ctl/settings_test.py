@@ -30,6 +30,7 @@ FULL = {"machines": ["sale"], "states": ["PAID"], "events": ["pay"], "enters": [
         "match": {"zip": "007", "rate": 2.5, "due": 1767225600000001, "gift": False}, "retry_ms": [],
         "max_leases": 3, "max_failures": 9, "skip_dead": False, "url": URL, "secret_version": 4,
         "headers": {"Key": "hidden", "X-Shop": "1"}, "workers": ["ann"]}
+ACCEPT = "--accept", "filter"
 FILTERS = {"--machine": "machines", "--state": "states", "--event": "events", "--enters": "enters",
            "--resource": "resources", "--match": "match"}
 
@@ -73,21 +74,21 @@ class Settings(harness.Test):
         self.update("--include", "zip", "--worker", "eva", include=["zip"], workers=["eva"])
         self.update("--enters", "NEW", "--enters", "PAID", enters=["NEW", "PAID"])
         self.update("--new-secret", "--concurrency", 3, secret_version=5, concurrency=3)
-        self.assertIn("also matches `due`", self.update("--match", "zip=12", status=2))
-        self.assertIn("--match rate: 2.5 (now none)", self.update("--match", "", match=None))
+        self.assertIn("removes `due` from `match`", self.update("--match", "zip=12", status=4))
+        self.assertIn("--match rate: 2.5 (now none)", self.update("--match", "", *ACCEPT, match=None))
         self.update("--match", "zip=12", match={"zip": "12"})
         self.update("--match", "zip=12", "--machine", "area", match={"zip": 12}, machines=["area"])
 
     def test_the_stored_bytes_survive(self):
         """`max_leases` has a default that is listed as another value, and an empty filter selects nothing."""
         for definition in FULL, {"concurrency": 2, "states": []}:
-            self.call("consumer.put", name="c", **definition)
+            self.call("consumer.put", name="c", accept=["filter"], **definition)
             result = self.ctl("consumer", "update", "c", "--concurrency", 2, "-o", "json")
             self.assertEqual(json.loads(result.stdout), {"created": False, "changed": False})
 
     def test_an_empty_value_removes_a_setting(self):
         for option, key in (FILTERS | {"--url": "url"}).items():
-            self.assertIn(option, self.update(option, "", **{key: None}))
+            self.assertIn(option, self.update(option, "", *ACCEPT, **{key: None}))
         self.update("--worker", "", "--header", "", workers=None, headers=None)
 
     def test_headers_are_merged_by_name(self):
@@ -114,7 +115,7 @@ class Settings(harness.Test):
         self.assertEqual(len(self.call("consumer.list")["consumers"]), 1)
 
     def test_put_reports_dropped_settings(self):
-        result = self.ctl("consumer", "put", "c", "--concurrency", 8, "-o", "json")
+        result = self.ctl("consumer", "put", "c", "--concurrency", 8, *ACCEPT, "-o", "json")
         self.assertEqual(json.loads(result.stdout), {"created": False, "changed": True})
         for words in *FILTERS, "--skip-imported", "--url", '["PAID"]', "consumer update":
             self.assertIn(words, result.stderr)
@@ -130,10 +131,13 @@ class Settings(harness.Test):
         for may in "read", "operate":
             self.ctl("consumer", "update", "c", "--header", "A: b", token=tokens[may], status=7)
             self.ctl("consumer", "replay", "c", "--from-seq", 1, token=tokens[may], status=7)
-        for line in ("consumer put c", "consumer reset c --from-seq 1", "consumer remove c",
-                     "keep hold blind", "keep release blind"):
+        for line in ("consumer put c --accept filter", "consumer reset c --from-seq 1", "keep hold blind",
+                     "keep release blind"):
             self.assertRegex(self.ctl(*line.split(), token=tokens["operate"]).stderr,
                              "^Warning: could not read .* without the permission `read`.*\n$")
+        remove = "consumer", "remove", "c"
+        self.assertIn("may have undelivered", self.ctl(*remove, token=tokens["operate"], status=4).stderr)
+        self.ctl(*remove, "--accept", "backlog", token=tokens["operate"])
 
     def test_access_put_reports_dropped_values(self):
         put = "access", "put", "relay"
@@ -147,7 +151,7 @@ class Settings(harness.Test):
         hold = "keep", "hold", "lawsuit"
         for seq in (), (0,):
             self.assertEqual(self.ctl(*hold, *seq, "--machine", "sale").stderr, "")
-        self.assertIn('"sale" (now "area")', self.ctl(*hold, "--machine", "area").stderr)
+        self.assertIn('"sale" (now "area")', self.ctl(*hold, "--machine", "area", "--accept=hold").stderr)
         self.assertIn('"area" (now all)', self.ctl(*hold, 0).stderr)
 
 

@@ -201,11 +201,12 @@ class Tools(harness.Test):
         _, err = self.ctl("machine", "check", *paths[:2], endpoints=["127.0.0.1:1"])
         self.assertIn(f"{paths[1]}:9:", err)
         self.assertIn(missing_event, err)
-        self.assertIn(missing_event, self.ctl("machine", "put", paths[1]).stderr)
+        self.assertIn(missing_event, self.ctl("machine", "put", paths[1], status=4).stderr)
+        self.ctl("machine", "put", paths[1], "--accept", "effect")
         self.ctl("order", "create", "porter-1", "porter", "-a", "cart=c-1")
         self.ctl("order", "create", "porter-2", "porter", "-a", "cart=c-2")
         self.ctl("order", "transition", "porter-2", "end")
-        out, _ = self.ctl("machine", "put", paths[2], "-o", "json")
+        out, _ = self.ctl("machine", "put", paths[2], "--accept", "effect", "-o", "json")
         result = json.loads(out)["warnings"]
         self.assertTrue(any("older versions (1) do not hold `cart`" in one["why"] for one in result),
                         result)

@@ -193,11 +193,11 @@ class HiddenIds(NewBills):
         self.check_hidden("a", "retention may have removed", -10 * DAY)
 
     def test_retention_frees_order_ids(self) -> None:
-        self.define(BILL + "keep: 30m", 8)
+        self.define(BILL + "keep: 1800s", 8)
         self.assertIn("retention may", self.send(DATED + "@a,5,t-1,2025-01-01 @a,5,t-2,", IDS, 1, 1))
 
     def test_retention_with_overwritten_values(self) -> None:
-        self.define(BILL + "keep: 30m", 8)
+        self.define(BILL + "keep: 1800s", 8)
         self.pay("t-1", cents=5)
         self.send("id,tip,Tx @a,5,t-2", IDS.replace("pay", "thank"), moved=1)
         self.assertIn("too long ago", self.send("id,tip,Tx @a,7,t-2", IDS.replace("pay", "thank"), refused=1))

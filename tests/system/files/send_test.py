@@ -47,7 +47,8 @@ class Bills(harness.Test):
         self.create("a")
 
     def define(self, source: str, version: int = 7) -> None:
-        self.client.call("machine.put", source=f"machine: {self.name}\nversion: {version}{source}")
+        self.client.call("machine.put", source=f"machine: {self.name}\nversion: {version}{source}",
+                         accept=["retention"])
 
     def create(self, *orders: str) -> None:
         self.client.call("order.batch", atomic=True, operations=[

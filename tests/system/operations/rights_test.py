@@ -65,7 +65,7 @@ consumer skip mail 1
 consumer replay mail --from-seq 1
 consumer reset mail --from-seq 1
 consumer start mail
-consumer remove mail
+consumer remove mail --accept backlog
 resource put seat/a 2
 resource get seat/a
 resource list seat

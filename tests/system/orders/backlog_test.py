@@ -30,7 +30,8 @@ class Letters(harness.Test):
         return self.cluster.call(1, method, timeout_ms=60_000, **params)
 
     def put(self, name: str, version: int, period: str = "") -> Any:
-        return self.call("machine.put", source=LETTER.format(name=name, version=version, period=period))
+        return self.call("machine.put", source=LETTER.format(name=name, version=version, period=period),
+                         accept=["retention", "minutes"])
 
     def send(self, machine: str, numbers: range, text: str = "", notes: int = 0) -> None:
         for first in range(0, len(numbers), 50):
@@ -49,8 +50,7 @@ class Keep(Letters):
         self.put("letter", 1)
         self.send("letter", range(orders))
         self.cluster.advance(2)
-        [warning] = self.put("letter", 2, "keep: 1s")["warnings"]
-        self.assertIn("removes 1000 or more ended orders", warning["why"])
+        self.put("letter", 2, "keep: 1s")
         [kept] = self.call("keep.status", keep="1s", machine="letter")["machines"]
         self.assertEqual((kept["orders"], kept["complete"]), (orders, True))
 
@@ -62,28 +62,13 @@ class Keep(Letters):
 
 
 class ShorterPeriod(Letters):
-    def warnings(self, name: str, version: int, period: str) -> list[str]:
-        return [warning["why"] for warning in self.put(name, version, period).get("warnings", [])]
-
-    def test_the_upload_predicts_the_time_and_the_number(self) -> None:
+    def test_it_applies_after_its_own_length(self) -> None:
         self.put("letter", 1)
         self.send("letter", range(3))
-        unit, removal = self.warnings("letter", 2, "keep: 18m")
-        self.assertIn("is in minutes", unit)
-        self.assertEqual(removal, "in 18 minutes, the new `keep` period of 18 minutes removes 3 ended orders")
+        self.put("letter", 2, "keep: 18m")
         for seconds, left in (18 * 60 - 1, 3), (1, 0):
             self.cluster.advance(seconds)
             self.assertEqual(self.call("order.count", machine="letter")["total"], left)
-
-    def test_it_is_compared_with_the_period_in_effect(self) -> None:
-        self.put("card", 1, "forget: 400d")
-        self.send("card", range(2))
-        self.cluster.advance(40 * 86400)
-        text = "in {}, the new `forget` period of {} applies to the personal data of 2 ended orders"
-        for version, period, wanted in ((2, "1500ms", [text.format(*["1500 milliseconds"] * 2)]),
-                                        (3, "41d", [text.format("1 day", "41 days")]),
-                                        (4, "41d", []), (2, "1500ms", []), (5, "42d", []), (6, "400d", [])):
-            self.assertEqual(self.warnings("card", version, f"forget: {period}"), wanted, version)
 
 
 class Forget(Letters):

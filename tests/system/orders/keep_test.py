@@ -230,13 +230,12 @@ class Periods(Notices):
         self.removed("held")
         self.assertEqual(self.cluster.metric(self.leader, metric), 0)
 
-    def test_warns_before_the_first_period(self):
+    def test_the_first_period_applies_to_existing_orders(self):
         self.call("machine.put", source=source("letter", keep=""))
         self.serve("letter", machine="letter")
         self.cluster.advance(2)
         self.assertEqual(self.call("keep.status", machine="letter", keep="1s")["machines"][0]["orders"], 1)
-        put = self.call("machine.put", source=source("letter", 2, "keep: 1s"))
-        self.assertIn("removes 1 ended orders", put["warnings"][0]["why"])
+        self.call("machine.put", source=source("letter", 2, "keep: 1s"), accept=["retention"])
         self.removed("letter")
 
 

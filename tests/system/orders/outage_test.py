@@ -15,7 +15,7 @@ SALE = """
 machine: sale
 version: 1
 initial: NEW
-keep: 1m
+keep: 60s
 attributes: {due: {type: timestamp, required: true}}
 states:
   NEW: {timeout: {at: due, event: cancel}}

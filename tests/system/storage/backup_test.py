@@ -221,7 +221,7 @@ class Backups(WithBackups):
         path = self.cluster.directory / "consumers.tar"
         for name in "erp", "mail", "old":
             self.ctl("consumer", "put", name)
-            self.addCleanup(self.ctl, "consumer", "remove", name)
+            self.addCleanup(self.ctl, "consumer", "remove", name, "--accept", "backlog")
         self.ctl("consumer", "stop", "old")
         self.ctl("backup", "create", str(path))
         restored = NewCluster(self.cluster, path, 1)

@@ -28,6 +28,7 @@ events:
 """
 HOUR = 3600
 NEW_RULES = ("--accept", "rules")
+UPLOAD = ("--accept", "owners,retention,consumer,effect")
 
 
 def edit(text, *pairs):
@@ -72,8 +73,8 @@ class Test(harness.Test):
                         + (f"migrate: {{{migrate}}}\n" if migrate else ""))
         return path
 
-    def put(self, *definition, **options):
-        return self.ctl("machine", "put", self.yaml(*definition), **options)
+    def put(self, *definition, accept=True, **options):
+        return self.ctl("machine", "put", self.yaml(*definition), *(UPLOAD if accept else ()), **options)
 
     def json(self, *words, **options):
         return json.loads(self.ctl(*words, "-o", "json", **options).stdout)

@@ -42,7 +42,8 @@ class Linked(bags.Test):
         plan = self.json("machine", "plan", *files, status=4)
         self.assertEqual((counts(plan), plan["sequence"]),
                          ({"effect": 0, "enters": 1}, [self.pay, self.name]))
-        self.assertIn(fault, self.ctl("machine", "put", *files).stderr)
+        self.assertIn(fault, self.ctl("machine", "put", *files, status=4).stderr)
+        self.ctl("machine", "put", *files, *bags.UPLOAD)
         self.ctl("machine", "plan", files[1], status=4)
         self.assertEqual(self.ctl("machine", "migrate", self.pay, "--dry-run").stderr, "")
         self.assertRegex(self.ctl("machine", "migrate", self.name, *NEW_RULES).stderr,
@@ -69,7 +70,9 @@ class Linked(bags.Test):
     def test_stored_first_state(self):
         drafts = edit(PAYMENT, "{HELD:", "{DRAFT: {}, HELD:", "initial: HELD", "initial: DRAFT")
         drafts += "  hold: {from: DRAFT, to: HELD}\n"
-        self.assertIn("starts orders in `DRAFT`", self.ctl("machine", "put", self.payment(2, drafts)).stderr)
+        put = "machine", "put", self.payment(2, drafts)
+        self.assertIn("starts orders in `DRAFT`", self.ctl(*put, status=4).stderr)
+        self.ctl(*put, *bags.UPLOAD)
         self.plan(2, drafts, None, self.pay, status=0)
         self.plan(3, drafts + CAPTURE, None, self.pay, status=0)
 
@@ -106,7 +109,7 @@ class Linked(bags.Test):
         files = [self.payment(2, edit(PAYMENT, "settle", "capture")),
                  self.yaml(2, edit(self.sender, "settle", "capture"))]
         self.assertIsNone(self.json("machine", "plan", *files, status=4)["sequence"])
-        self.assertIn("No sequence", self.ctl("machine", "put", *files).stderr)
+        self.assertIn("No sequence", self.ctl("machine", "put", *files, *bags.UPLOAD).stderr)
         self.call("order.create", id="old", machine=self.name, machine_version=1)
         self.assertRegex(self.ctl("machine", "migrate", self.name, "--limit", 1, *NEW_RULES).stderr,
                          f"(?s)from version 2 of .*No sequence.*from version 1 of `{self.name}`")
@@ -222,7 +225,7 @@ class Linked(bags.Test):
         """Only the bag is live. Its invoice would create a posting in the old unit."""
         files, invoice = self.chain("invoice", "posting")
         self.ctl("machine", "put", *files.values(), self.yaml(1, invoice, None, "invoice"),
-                 self.yaml(1, PAYMENT, None, "posting"))
+                 self.yaml(1, PAYMENT, None, "posting"), *bags.UPLOAD)
         converted = 2, PAYMENT, "set: {cents: cents * 100}", "posting"
         self.plan(*converted, status=0)
         self.migrate(*NEW_RULES)

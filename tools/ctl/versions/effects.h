@@ -32,7 +32,7 @@ void effects_free(struct effect_faults *faults);
 void effects_add_hazards(const struct effect_faults *faults, struct bytes machine,
                          struct hazards *hazards);
 
-/* Adds the hazards `effect` of all machines that involve a version that is not stored yet. */
+/* Adds the hazards `effect` that the upload causes, for all machines. */
 void effects_add_new_hazards(const struct effect_faults *faults, struct hazards *hazards);
 
 /* Returns a version whose live orders may cause an effect on `receiver`, directly or through other

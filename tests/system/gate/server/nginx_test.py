@@ -144,6 +144,7 @@ class Resending(gate.GateTest):
     """Walks all routes of the OpenAPI document, in both forms."""
 
     nodes = 1
+    options = NAMES
 
     def walk(self, nginx, **headers):
         """Yields each request with its response."""

@@ -1,5 +1,6 @@
 package io.quorder;
 
+import java.util.List;
 import java.util.Map;
 
 /** The changes and options of a manual correction. */

@@ -1,5 +1,7 @@
 package io.quorder;
 
+import java.util.List;
+
 /** The scope of a hold. By default, it keeps all data that still exists. */
 public final class HoldOptions extends Options<HoldOptions> {
 

@@ -108,7 +108,7 @@ class Objects(Comparison):
         self.check_backlog("replay", "--from-seq 1")
 
     def check_hold(self, line):
-        self.run_line("keep hold law 4711 --machine sale")
+        self.run_line("keep hold law 4711 --machine sale --accept hold")
         self.check(lambda: self.read("keep status")["holds"], line)
 
     def test_keep_hold(self):

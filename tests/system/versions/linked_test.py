@@ -161,7 +161,7 @@ class Linked(bags.Test):
         renamed = self.yaml(2, edit(sender, "CC", "CARD"), "values: {total: {CC: CARD}}", name)
         self.assertIn("gets renamed values for `cents`, so it may refuse the effect `settle`",
                       self.ctl("machine", "plan", renamed, status=4).stdout)
-        self.ctl("machine", "put", renamed)
+        self.ctl("machine", "put", renamed, *bags.UPLOAD)
         self.assertIn("version 2; stopped at --limit",
                       self.ctl("machine", "migrate", name, "--limit", 1, *NEW_RULES).stdout)
         self.ctl("order", "transition", name, "collect", status=4)

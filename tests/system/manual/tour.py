@@ -257,6 +257,19 @@ class Tour:
         self.call("access.put", name="anna", roles=["guest"])
         self.call("hello", token="a token")
 
+    def hazards(self) -> None:
+        source = (MACHINES / "order.yaml").read_text().replace("machine: order", "machine: parcel")
+        self.call("machine.put", source=source.replace("to: CANCELLED,", "to: CANCELLED, spends: [stock],"))
+        self.fail("needs_consent", "machine.put",
+                  source=source.replace("version: 1", "version: 2").replace("400d", "18m"))
+        self.call("resource.put", kind="stock", name="cup", capacity=1)
+        self.call("order.create", id="h-1", machine="parcel", attributes={**MUG, "goods": {"cup": 1}})
+        self.fail_operation("needs_consent", "amend", id="h-1", state="CANCELLED", reason="a test")
+        self.call("consumer.put", name="parcels", machines=["parcel"])
+        self.fail("needs_consent", "consumer.put", name="parcels")
+        self.call("keep.hold", name="lawsuit")
+        self.fail("needs_consent", "keep.hold", name="lawsuit", machine="parcel")
+
     def testing(self) -> None:
         node = harness.TemporaryNode("reference-clock")
         with node.connect(1, harness.HANG) as self.connection:
@@ -281,7 +294,7 @@ def run() -> list[Answer]:
             tour = Tour(cluster)
             for part in (tour.machines, tour.orders, tour.refusals, tour.feed, tour.consumers,
                          tour.personal_data, tour.retention, tour.versions, tour.backups, tour.members,
-                         tour.access):
+                         tour.hazards, tour.access):
                 part()
             tour.connection.close()
             tour.testing()

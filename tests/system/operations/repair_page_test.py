@@ -36,7 +36,7 @@ class RepairPage(Disaster):
     def put(self, q, more="", note="note: {type: string}"):
         self.version += 1
         source = ORDER.format(version=self.version, more=more, note=note)
-        q.call("machine.put", {"source": source})
+        q.call("machine.put", {"source": source, "accept": ["retention"]})
 
     def values(self, attribute):
         with self.client() as q:

@@ -37,7 +37,7 @@ class OldShop(shop.Shop):
     machines = shop.DEFINITIONS["notice"], REFUND, PURCHASE
 
     def upload(self):
-        self.root("machine", "put", *harness.ROOT.glob("cluster/definitions/shop/*.yaml"))
+        self.root("machine", "put", *harness.ROOT.glob("cluster/definitions/shop/*.yaml"), "--accept=effect")
 
     def states(self, *payments):
         return [self.q.get(one.id).state for one in payments]

@@ -207,12 +207,13 @@ policy_print_lifecycle(const struct scrub *scrub, int64_t full_period_us)
     const int64_t day_us = DAY_MS * 1000;
     int64_t window_us =
         scrub->count > 0 ? (int64_t)scrub->count * full_period_us : scrub->period_us;
+    int64_t days = (window_us + full_period_us + day_us - 1) / day_us + 1;
     if (!scrub->keeps_all) {
         fprintf(
             stderr,
             "quorderctl: the bucket's lifecycle rule must keep objects for %lld days; with fewer, "
             "it deletes full backups that a restore needs.\n",
-            (long long)((window_us + full_period_us + day_us - 1) / day_us + 1));
+            (long long)days);
     }
 }
 

@@ -286,6 +286,10 @@ func TestManagement(t *testing.T) {
 	equal(t, []any{len(status.Members), status.Digest.Value != ""}, []any{1, true})
 	must(q.PutHold(ctx, quorder.Hold{Name: "h"}))
 	equal(t, must(q.Retention(ctx)).Holds, []quorder.Hold{{Name: "h"}})
+	narrow := quorder.Hold{Name: "h", Machine: "parcel"}
+	_, refusal := q.PutHold(ctx, narrow)
+	is(t, refusal, quorder.ErrNeedsConsent)
+	must(q.PutHold(ctx, narrow, quorder.WithAccept("hold")))
 	is(t, q.ReleaseHold(ctx, "h"), nil)
 
 	equal(t, must(q.PutConsumer(ctx, quorder.ConsumerConfig{Name: "c", Lease: time.Minute})).Created, true)

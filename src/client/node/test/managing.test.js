@@ -189,6 +189,9 @@ test('a program sets and releases a hold', async () => {
   assert.equal(await q.putHold('archive', { seq, machine: 'letter' }), seq);
   const { machines, holds } = await q.retention({ machine: 'letter' });
   assert.deepEqual([machines[0].keep, holds], ['30d', [{ name: 'archive', seq, machine: 'letter' }]]);
+  await q.putHold('archive');
+  await assert.rejects(q.putHold('archive', { machine: 'letter' }), { name: 'NeedsConsent', kind: 'hold' });
+  await q.putHold('archive', { machine: 'letter', accept: ['hold'] });
   await q.releaseHold('archive');
   await assert.rejects(q.releaseHold('archive'), NotFound);
 });

@@ -271,6 +271,19 @@ class Refund(page.PageTest):
         self.assertEqual(self.ask("GET", "/orders/typo/history")["events"][-1]["attributes"],
                          {"currency": "EUR", "prices": {"north.mug": 850, MARKUP: 2940}})
 
+    def test_asks_before_a_correction_sells_goods_again(self):
+        self.ask("POST", "/orders", {"id": "left", "machine": "purchase", "attributes": {
+            "customer_id": "c-2", "goods": {"mug": 1}, "total_cents": 950}})
+        self.open("#purchase//left", "Correct")
+        self.browser.type("lost scan")
+        self.select("[name='state of the order']", "SHIPPED")
+        self.fill(payment_id="p-9", tracking_id="t-9")
+        self.press("Correct order")
+        self.see("These goods will be for sale again", "#ask")
+        self.assertEqual(self.stored("left")["state"], "PLACED")
+        self.press("Correct order")
+        eventually(lambda: self.stored("left")["state"] == "SHIPPED")
+
     def test_previews_the_refund_of_the_shipped_shop(self):
         self.ask("POST", "/orders", {"id": "u-1", "machine": "purchase", "attributes": {
             "customer_id": "c-1", "goods": {"mug": 1}, "total_cents": 950}})

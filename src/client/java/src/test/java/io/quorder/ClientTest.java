@@ -461,6 +461,11 @@ class ClientTest {
     node.advance(Duration.ofHours(1));
     assertEquals(0, client.putHold("audit"));
     assertEquals("audit", client.retention().holds().getFirst().get("name"));
+    HoldOptions narrow = new HoldOptions().machine("parcel");
+    assertEquals(
+        "hold",
+        assertThrows(NeedsConsentException.class, () -> client.putHold("audit", narrow)).kind());
+    client.putHold("audit", narrow.accept("hold"));
     client.releaseHold("audit");
     Erasure erasure = client.forgetMatching("parcel", Map.of("owner", "ann"), "request");
     assertEquals(3, erasure.forgotten());

@@ -295,6 +295,20 @@ conflict_sentence(const struct wire_failure *f, char *out, size_t size)
                     SHOWN(f->state, "?"), (unsigned long long)f->version);
 }
 
+static int
+insufficient_sentence(const struct wire_failure *f, char *out, size_t size)
+{
+    if (f->field.size > 0) { /* `removes` may also take units that orders hold. */
+        return snprintf(out, size, "The capacity of `%.*s` is only %lld.", SHOWN(f->resource, "?"),
+                        (long long)f->available);
+    }
+    if (f->available <= 0) {
+        return snprintf(out, size, "`%.*s` is not available.", SHOWN(f->resource, "?"));
+    }
+    return snprintf(out, size, "Only %lld of `%.*s` are available.", (long long)f->available,
+                    SHOWN(f->resource, "?"));
+}
+
 /* Writes the message for a method or parameter that needs a higher cluster level. An older release,
  * which does not know the method or parameter, returns the same error code. Only `reason` and this
  * sentence show that the level is the cause. */
@@ -345,15 +359,7 @@ failure_sentence(const struct wire_failure *f, char *out, size_t size)
         return snprintf(out, size, "The resource `%.*s` is held by `%.*s`.",
                         SHOWN(f->resource, "?"), SHOWN(f->held_by, "?"));
     case QO_INSUFFICIENT:
-        if (f->field.size > 0) { /* `removes` may also take units that orders hold. */
-            return snprintf(out, size, "The capacity of `%.*s` is only %lld.",
-                            SHOWN(f->resource, "?"), (long long)f->available);
-        }
-        if (f->available <= 0) {
-            return snprintf(out, size, "`%.*s` is not available.", SHOWN(f->resource, "?"));
-        }
-        return snprintf(out, size, "Only %lld of `%.*s` are available.", (long long)f->available,
-                        SHOWN(f->resource, "?"));
+        return insufficient_sentence(f, out, size);
     case QO_INVALID_MACHINE:
         return snprintf(out, size, "Line %u, column %u: %.*s", f->line, f->column,
                         (int)wire_cut_text(f->why, QO_ERROR_MESSAGE_MAX).size,

@@ -245,5 +245,6 @@ class Changes(Test):
             self.assertEqual((answer.status, answer.json["code"], answer.json["kind"]),
                              (409, "needs_consent", kind))
             self.assertEqual(self.state(), before)
-            sent = (f"{path}?accept={kind}", body) if kind == "retention" else (path, body | {"accept": [kind]})
+            is_yaml = kind == "retention"
+            sent = (f"{path}?accept={kind}", body) if is_yaml else (path, body | {"accept": [kind]})
             self.assertEqual(gate.ask(method, *sent).status, 200)

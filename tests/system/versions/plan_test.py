@@ -25,7 +25,8 @@ class Uploads(bags.Test):
         self.ctl("machine", "plan", self.yaml(2, RENAMED), "--accept", "consumer,owners", "--accept=erasure",
                  *NEW_RULES)
         self.assertIn("add its new name `READY`", self.plan(2, RENAMED, RENAMES)["hazards"][0]["message"])
-        self.assertRegex(self.put(2, RENAMED, accept=False, status=4).stderr, "(?s)`texts`.*the owner `buyer`")
+        refused = self.put(2, RENAMED, accept=False, status=4)
+        self.assertRegex(refused.stderr, "(?s)`texts`.*the owner `buyer`")
         self.assertIn("indexed `customer`", self.put(2, RENAMED).stderr)
         self.assertEqual(counts(self.plan(1, BAG)), {"outdated": 0})
         self.assertIn("as version 3", self.put(1, BAG).stderr)

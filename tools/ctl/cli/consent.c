@@ -39,14 +39,11 @@ put_hazard(struct buf *out, const char *kind, struct bytes message)
     buf_format(out, "\n");
 }
 
-int
-consent_check(const struct hazards *found, uint32_t accepted)
+void
+consent_print(const struct hazards *found, uint32_t accepted)
 {
     uint32_t missing = found->kinds & ~accepted;
     struct buf text = {0};
-    if (missing == 0) {
-        return EXIT_OK;
-    }
     for (const struct hazard *hazard = found->first; hazard != NULL; hazard = hazard->next) {
         if ((missing >> hazard->kind & 1U) != 0) {
             put_hazard(&text, hazard_name(hazard->kind), hazard->message);
@@ -57,15 +54,15 @@ consent_check(const struct hazards *found, uint32_t accepted)
     (void)fflush(stdout);
     fprintf(stderr, "%.*s\n", BYTES_FORMAT(buf_bytes(&text)));
     buf_free(&text);
-    return EXIT_REFUSED;
 }
 
 int
-consent_require(const struct ctl *ctl, const struct hazards *found, uint32_t accepted)
+consent_check(const struct ctl *ctl, const struct hazards *found, uint32_t accepted)
 {
-    if (consent_check(found, accepted) == EXIT_OK) {
+    if ((found->kinds & ~accepted) == 0) {
         return EXIT_OK;
     }
+    consent_print(found, accepted);
     const struct hazard *first = found->first;
     while ((accepted >> first->kind & 1U) != 0) {
         first = first->next;

@@ -14,10 +14,10 @@
 bool consent_read(const struct ctl *ctl, uint32_t known, uint32_t *accepted_out);
 
 /* Returns EXIT_OK if all hazards are accepted. Otherwise prints the others, and how to accept them,
- * and returns EXIT_REFUSED. */
-int consent_check(const struct hazards *found, uint32_t accepted);
-
-int consent_require(const struct ctl *ctl, const struct hazards *found, uint32_t accepted);
+ * and returns EXIT_REFUSED. JSON output gets the error `needs_consent`. */
+int consent_check(const struct ctl *ctl, const struct hazards *found, uint32_t accepted);
+/* Prints only to standard error. At least one hazard is not accepted. */
+void consent_print(const struct hazards *found, uint32_t accepted);
 
 /* Like ctl_call(), for a named request whose hazards the node checks. `accepted` has only
  * kinds that its method knows. */

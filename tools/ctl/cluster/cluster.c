@@ -388,7 +388,7 @@ check_upgrade_consent(struct ctl *ctl)
                 "access control is off, so anyone who can reach a node over the network can "
                 "read, change and erase all orders: see docs/operate/security.md");
         }
-        status = consent_check(&hazards, accepted);
+        status = consent_check(ctl, &hazards, accepted);
         json_decref(answers);
         json_decref(first);
         arena_free(&arena);

@@ -102,9 +102,9 @@ report_hazard(struct deadline_check *check, bool sends_events)
                 sends_events
                     ? "the old system may have handled these timeouts already"
                     : "after the import, you must send the events that are still outstanding");
-    int status = consent_check(&found, 0);
+    consent_print(&found, 0);
     arena_free(&arena);
-    return status;
+    return EXIT_REFUSED;
 }
 
 int

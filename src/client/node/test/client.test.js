@@ -189,7 +189,7 @@ test('each error of the reference has its class', async () => {
     .map((one) => /** @type {any} */ (one))
     .filter((one) => one.number >= 100 && one.number < 600)
     .map((one) => `${one.number} ${one.code}`);
-  assert.equal(expected.length, 21);
+  assert.equal(expected.length, 22);
   assert.deepEqual(found.sort(), expected.sort());
 });
 

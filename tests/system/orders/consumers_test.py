@@ -135,6 +135,14 @@ class Consumers(harness.Test):
         error = self.refused(200, self.call, "list", name="defined")
         self.assertEqual(error["what"], "consumer")
 
+    def test_a_match_must_fit_its_stored_length(self):
+        """As MessagePack, the first one is just within the limit of attributes."""
+        error = self.refused(100, self.call, "put", name="long", match={"note": "x" * 65_526})
+        self.assertEqual(error["field"], "match")
+        self.call("put", name="long", match={"note": "x" * 65_000})
+        self.assertEqual(len(self.call("list", name="long")["consumers"][0]["match"]["note"]), 65_000)
+        self.call("remove", name="long")
+
     def test_every_node_delivers(self):
         self.put("every")
         for n in self.cluster.all():

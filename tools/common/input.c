@@ -135,6 +135,9 @@ decode_raw(struct input *input, bool at_end)
     if (input->converter != NO_CONVERTER) {
         size_t converted = iconv(input->converter, &from, &from_size, &to, &to_size);
         is_valid = converted != (size_t)-1 || errno == E2BIG || (errno == EINVAL && !at_end);
+        if (at_end && from_size == 0) { /* Some encodings hold back a letter for its accent. */
+            (void)iconv(input->converter, NULL, NULL, &to, &to_size);
+        }
     } else {
         size_t complete = at_end ? from_size : complete_size(input->raw, from_size);
         size_t valid = valid_utf8_size(bytes_make(input->raw, complete));
@@ -168,10 +171,11 @@ read_piece(struct input *input)
         }
         input->raw_size += got;
         input->done += got;
-        if (input->raw_size == 0) {
+        bool is_exhausted = input->raw_size == 0;
+        text = decode_raw(input, got == 0);
+        if (is_exhausted) {
             break;
         }
-        text = decode_raw(input, got == 0);
     }
     input->lines += count_lines(text);
     return input->failure[0] == '\0' ? text : bytes_make(input->text, 0);

@@ -325,13 +325,13 @@ search_rows(struct csv *csv, uint32_t rows, const char *const *names, uint32_t c
     return most;
 }
 
-/* A statement can begin with pages of notices, of which one may look like a title. But below a row
- * with two titles, a better row is a second header, which must not hide the rows above it. */
+/* A statement can begin with pages of notices. But below a row with a title, a better row may be a
+ * second header, which must not hide the rows above it. */
 static uint32_t
 find_header(struct csv *csv, const char *const *names, uint32_t count, char *delimiter_out)
 {
     uint32_t most = search_rows(csv, HEADER_ROWS_USUAL, names, count, delimiter_out);
-    return most >= 2 ? most : search_rows(csv, HEADER_ROWS_MAX, names, count, delimiter_out);
+    return most > 0 ? most : search_rows(csv, HEADER_ROWS_MAX, names, count, delimiter_out);
 }
 
 /* Copies the column titles from the current row, and finds the column for each of `names`. */

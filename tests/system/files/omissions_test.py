@@ -193,8 +193,10 @@ class Files(Charges):
         self.send(rows, REFUND + "--map Status=", moved=1)
 
     def test_a_header_below_many_notices(self) -> None:
-        rows = "Sale\n" + "A notice, in prose\n\n" * 400 + "id;cents\n@b;5\n"
+        rows = "Statement\n" + "A notice, in prose\n\n" * 400 + "id;cents\n@b;5\n"
         self.assertIn("Ignoring lines 1 to 800 above", self.send(rows, CREATE, moved=1))
+        rows = "id,remark\n" + "".join(f"@h{n},x\n" for n in range(25)) + "id,cents\n@h99,5\n"
+        self.assertIn("second header", self.run_file("import", rows, "--state NEW", 1))
 
     def test_cells_with_line_breaks(self) -> None:
         cells = "Floor 2, left\nHill Road 1, Town", "Eva Doe\nHill Road 1, 1010, Town", "1,2\n3,4", "a\nb"

@@ -146,6 +146,17 @@ class Send(Bills):
             self.assertIn("a later one was", self.send(rows, refused=1))
         self.assertEqual(self.paid(), 500)
 
+    def test_sorting_drops_no_payment(self) -> None:
+        sent = DATED + "@a,PART,100,2025-01-05 @a,LATE,,2025-02-01 "
+        self.send(sent, moved=2)
+        self.assertIn("its values lost", self.send(sent + "@a,PART,50,2025-01-31", refused=1))
+        self.create("b", "c")
+        self.event("pay", "b", attributes={"cents": 1})
+        ties = "@b,LATE,,2025-03-02 @b,PART,7,2025-03-02 @c,PART,9,2025-03-02 @c,LATE,,2025-03-01"
+        self.assertIn("its values lost", self.send(DATED + ties, moved=3, refused=1))
+        self.send(self.file.read_text(), moved=1)
+        self.assertEqual([self.paid(order) for order in "abc"], [100, 8, 9])
+
     def test_changed_amount_stays_refused(self) -> None:
         self.send(DATED + "@a,PART,5,2025-01-01", moved=1)
         self.assertIn("with other values", self.send(DATED + "@a,PART,6,2025-01-01", refused=1))

@@ -55,6 +55,7 @@ files_are_decoded_to_utf8(void **state)
         {BYTES("i\0d\0\n\0"), "UTF-16LE", "id\n"},
         {BYTES("Gen\xe8ve"), "windows-1252", "Genève"},
         {BYTES("Dvo\xf8\xe1k"), "windows-1250", "Dvořák"},
+        {BYTES("Hoa"), "windows-1258", "Hoa"},
         {BYTES("\xef\xbb\xbfM\xc3\xbcller"), "windows-1252",
          "Müller"}, /* The byte-order mark has precedence. */
     };

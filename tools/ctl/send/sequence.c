@@ -72,6 +72,16 @@ set_keys(struct sorted_row *list, size_t count, bool is_reversed)
 }
 
 static void
+mark_advanced(struct sorted_row *list, size_t count)
+{
+    uint64_t first_line = UINT64_MAX;
+    for (size_t i = count; i-- > 0;) {
+        list[i].row.was_advanced = first_line < list[i].row.line;
+        first_line = list[i].row.was_advanced ? first_line : list[i].row.line;
+    }
+}
+
+static void
 sort_order(struct row *first, bool is_reversed)
 {
     size_t count = 0, next = 0;
@@ -89,6 +99,7 @@ sort_order(struct row *first, bool is_reversed)
     }
     set_keys(list, count, is_reversed);
     qsort(list, count, sizeof *list, compare_keys);
+    mark_advanced(list, count);
     next = 0;
     for (struct row *place = first; place != NULL; place = place->next) {
         if (row_is_dated(place)) {

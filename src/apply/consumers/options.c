@@ -3,6 +3,7 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "consumers/consumers.h"
+#include "machine/lineage.h"
 #include "orders/orders.h"
 
 /* A request is signed with the secret of its version, and with that of the version before. */
@@ -28,6 +29,29 @@ consumer_filters_of(const struct consumer *consumer, struct bytes encoded)
     return filters;
 }
 
+/* Reports whether `match` has the attribute, under any name that a selected machine has given it.
+ */
+static bool
+matches_attribute(const struct registry *registry, const struct consumer_filters *filters,
+                  struct bytes name)
+{
+    struct attribute one;
+    if (attributes_find(filters->match, name, &one)) {
+        return true;
+    }
+    for (uint32_t i = 0; i < registry_count(registry, REGISTRY_STATE); i++) {
+        const struct machine *machine = registry_get(registry, REGISTRY_STATE, i)->machine;
+        bool is_selected = consumer_names_accept(&filters->machines, machine_name(machine));
+        struct attributes_iterator match = attributes_begin(filters->match);
+        while (is_selected && attributes_next(&match, &one)) {
+            if (lineage_is_same(machine, LINEAGE_ATTRIBUTE, name, one.name)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 const struct hazard *
 consumer_find_lost_filter(const struct consumer *consumer, struct bytes encoded)
 {
@@ -36,10 +60,10 @@ consumer_find_lost_filter(const struct consumer *consumer, struct bytes encoded)
         consumer_filters_of(consumer, consumer_filters_load(consumer));
     const struct consumer_filters now = consumer_filters_of(consumer, encoded);
     struct arena *arena = consumer->apply->results;
-    struct attribute matched, same;
+    struct attribute matched;
     for (struct attributes_iterator match = attributes_begin(old.match);
          attributes_next(&match, &matched);) {
-        if (!attributes_find(now.match, matched.name, &same)) {
+        if (!matches_attribute(consumer->apply->registry, &now, matched.name)) {
             return hazard_new(arena, HAZARD_FILTER, "this removes `%.*s` from `match`, %s",
                               BYTES_FORMAT(matched.name), harm);
         }

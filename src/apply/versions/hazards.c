@@ -205,11 +205,43 @@ add_shorter_period(struct hazards *hazards, const struct machine *from, const st
     }
 }
 
+/* Reports whether earlier versions have the attribute of `to`, but none as a personal one. */
+static bool
+becomes_personal(const struct machine *to, uint16_t attribute)
+{
+    bool exists = false;
+    struct bytes name = machine_attribute_name(to, attribute);
+    for (const struct machine *old = lineage_before(to); old != NULL; old = lineage_before(old)) {
+        int32_t same = lineage_find(to, LINEAGE_ATTRIBUTE, old, name);
+        if (same >= 0 && machine_attribute_personal(old, (uint16_t)same)) {
+            return false;
+        }
+        exists = exists || same >= 0;
+    }
+    return exists;
+}
+
+static void
+add_erased_attributes(struct hazards *hazards, const struct machine *to)
+{
+    struct bytes period;
+    for (uint16_t i = 0; machine_forget(to, &period) > 0 && i < machine_attribute_count(to); i++) {
+        if (machine_attribute_personal(to, i) && becomes_personal(to, i)) {
+            hazards_add(hazards, HAZARD_RETENTION,
+                        "version %u of `%.*s` makes `%.*s` personal, so `forget` erases it from "
+                        "existing orders",
+                        machine_version(to), BYTES_FORMAT(machine_name(to)),
+                        BYTES_FORMAT(machine_attribute_name(to, i)));
+        }
+    }
+}
+
 void
 hazards_of_upload(struct hazards *hazards, const struct machine *from, const struct machine *to)
 {
     add_shorter_period(hazards, from, to, machine_keep, "removes data");
     add_shorter_period(hazards, from, to, machine_forget, "erases personal data");
+    add_erased_attributes(hazards, to);
     if (changes_affect_owners(from, to)) {
         hazards_add(
             hazards, HAZARD_OWNERS,

@@ -37,9 +37,31 @@ history_check_single(struct series *series, uint64_t epoch, bool reads_later_epo
     return !has_conflict;
 }
 
-bool
-history_select(struct series *series, uint64_t epoch, char *why_out)
+static bool
+has_later_rival(struct series *series, uint64_t epoch)
 {
+    for (uint64_t later = epoch; (later = series_next_epoch(series, later)) != 0;) {
+        if (history_excludes(series, epoch, later)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+history_select(struct series *series, uint64_t epoch, bool reads_later_epochs, char *why_out)
+{
+    uint64_t next = series_next_epoch(series, epoch);
+    if (reads_later_epochs && next != 0 && series_next_epoch(series, epoch - 1) == epoch &&
+        !has_later_rival(series, epoch)) {
+        (void)snprintf(why_out, ARCHIVE_WHY_MAX,
+                       "epoch %" PRIu64 " began after the last write of epoch %" PRIu64
+                       ", so its erasures may be real. If it continues your cluster, use --until "
+                       "instead of --epoch. If it is a copy, move the files with its number out of "
+                       "%.200s",
+                       next, epoch, series->directory);
+        return false;
+    }
     series_hide_later_epochs(series, epoch);
     if (series->states_count > 0 &&
         series->states[series->states_count - 1].manifest.epoch == epoch) {

@@ -503,7 +503,7 @@ find_series(struct series *own, const struct successors *siblings, uint64_t epoc
 static bool
 inherit_epochs(const struct replay *replay, struct series *own, const struct successors *siblings)
 {
-    for (uint64_t done = 0, epoch;; done = epoch) {
+    for (uint64_t done = 0, last_ancestor = 0, epoch;; done = epoch) {
         const struct ancestor ancestor = ancestry_next(replay->restored, done);
         epoch = find_next_epoch(own, siblings, done);
         bool is_ancestor = ancestor.epoch != 0 && (epoch == 0 || ancestor.epoch <= epoch);
@@ -512,8 +512,11 @@ inherit_epochs(const struct replay *replay, struct series *own, const struct suc
             return done != 0;
         }
         struct series *series = find_series(own, siblings, epoch);
+        last_ancestor = is_ancestor ? epoch : last_ancestor;
         if (series == NULL) {
             report_unknown_epoch(replay->report, epoch, "is not in this backup");
+        } else if (history_excludes(series, last_ancestor, epoch)) {
+            continue; /* An earlier restore has chosen the other history. */
         } else if (is_ancestor || series == own) {
             inherit_epoch(replay, series,
                           is_ancestor ? ancestor : (struct ancestor){.epoch = epoch});

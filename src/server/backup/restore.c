@@ -319,6 +319,12 @@ complete_identity(struct restore *restore)
 /* -- The backup -------------------------------------------------------------------------------- */
 
 static bool
+reads_later_epochs(const struct restore_options *options)
+{
+    return options->closed && options->replayer != NULL;
+}
+
+static bool
 open_backup(struct restore *restore)
 {
     char directory[QO_PATH_MAX + 1];
@@ -334,8 +340,8 @@ open_backup(struct restore *restore)
             return false;
         }
         restore->is_directory = true;
-        if (options->epoch != 0 &&
-            !history_select(&restore->series, options->epoch, restore->why)) {
+        if (options->epoch != 0 && !history_select(&restore->series, options->epoch,
+                                                   reads_later_epochs(options), restore->why)) {
             return false;
         }
         if (restore->until.seq == 0 && restore->until.time == 0 && restore->until.index == 0) {
@@ -560,9 +566,8 @@ check_history(struct restore *restore)
         return (options->successors == NULL && options->epoch == 0) ||
                fail_restore(restore, "--successor and --epoch need a directory as --from");
     }
-    bool reads_later_epochs = options->closed && options->replayer != NULL;
     if (options->epoch == 0 && !history_check_single(&restore->series, restore->manifest.epoch,
-                                                     reads_later_epochs, restore->why)) {
+                                                     reads_later_epochs(options), restore->why)) {
         return false;
     }
     return !options->closed || successors_check_choice(&restore->series, restore->manifest.epoch,

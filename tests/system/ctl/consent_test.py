@@ -101,15 +101,16 @@ class Uploads(Test):
         body = SALE
         for version, (kind, old, new) in enumerate([
                 ("retention", "400d", "100d"), ("retention", "90d", "9d"),
+                ("retention", "cents: {type: integer", "cents: {personal: true, type: integer"),
                 ("owners", "{is: seller}", "{is: seller, sees: [address]}"),
                 ("owners", "owners: {seller: {is: seller, sees: [address]}}", "")], 2):
             body = edit(body, old, new)
             self.assert_refused(kind, "machine.put", source=self.source(version, body))
             self.assert_stops(kind, "machine", "put", self.file(version, body))
             self.ctl("machine", "put", *(self.cluster.directory.glob(f"{self.name}@*.yaml")))
-        self.ctl("machine", "put", self.file(6, edit(body, "keep: 100d\n", "", "9d", "10d")))
-        self.assert_refused("retention", "machine.put", source=self.source(7, body), accept=["owners"])
-        self.call("machine.put", source=self.source(7, body), accept=["retention"])
+        self.ctl("machine", "put", self.file(7, edit(body, "keep: 100d\n", "", "9d", "10d")))
+        self.assert_refused("retention", "machine.put", source=self.source(8, body), accept=["owners"])
+        self.call("machine.put", source=self.source(8, body), accept=["retention"])
 
     def test_no_orders(self):
         self.ctl("machine", "put", self.file(2, edit(SHORTER, "owners: {seller: {is: seller}}", "")))
@@ -131,6 +132,20 @@ class Uploads(Test):
         self.call("consumer.put", name="starved", machines=[self.name], enters=["PAID"])
         self.assert_stops("consumer", "machine", "put", renamed)
         self.ctl("machine", "put", renamed)
+
+    def test_replaced_event(self):
+        replaced = self.file(2, edit(SALE, "pay:", "settle:"))
+        self.call("consumer.put", name=self.name, machines=[self.name], events=["pay"])
+        self.assertIn("keep it for live orders", self.ctl("machine", "put", replaced, status=4).stderr)
+        self.ctl("consumer", "update", self.name, "--event", "pay", "--event", "settle")
+        self.ctl("machine", "put", replaced)
+
+    def test_a_match_follows_a_rename(self):
+        self.call("consumer.put", name=self.name, machines=[self.name], match={"cents": 5})
+        renamed = edit(SALE, "cents", "total") + "migrate: {attributes: {cents: total}}\n"
+        self.ctl("machine", "put", self.file(2, renamed))
+        for name in "total", "cents":
+            self.call("consumer.put", name=self.name, machines=[self.name], match={name: 5})
 
     def test_effect(self):
         sender = self.file(1, f"""

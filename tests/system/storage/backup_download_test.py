@@ -335,6 +335,8 @@ class SharedBucket(Downloading):
         self.download()
         self.assertEqual(self.verify()[1], [])
         self.assertIn("'overlaps': []", str(self.restore_copy(self.sealed, "--until", until)))
+        oldest = min(int(path.name.split(".")[1]) for path in self.backup.glob("*.log"))
+        self.assertIn("its erasures may be real", self.refusal("--epoch", str(oldest)))
 
         self.swap_node("staging", "production")
         self.outlast_the_skew()

@@ -63,6 +63,21 @@ allows_value(const struct machine *machine, struct bytes name, const json_t *val
     return count == 0;
 }
 
+/* A consumer that lists a name which only `to` has is prepared for a replacement. It still needs
+ * the old name for live orders. */
+static bool
+lists_new_name(const struct consumer_filter *filter, const json_t *names,
+               const struct machine *from, const struct machine *to)
+{
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        struct bytes name = bytes_text(json_string_value(json_array_get(names, i)));
+        if (filter->find(from, name) < 0 && filter->find(to, name) >= 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 check_filter(const struct consumer_filter *filter, json_t *consumer, const struct machine *from,
              const struct machine *to, struct hazards *hazards)
@@ -77,13 +92,16 @@ check_filter(const struct consumer_filter *filter, json_t *consumer, const struc
                         : bytes_text(json_string_value(item));
         struct bytes last =
             filter->part == LINEAGE_PARTS ? name : lineage_last_name(to, filter->part, name);
-        if (filter->find(from, name) < 0) {
+        bool is_gone = filter->find(to, last) < 0;
+        if (filter->find(from, name) < 0 ||
+            (is_gone && lists_new_name(filter, place.container, from, to))) {
             continue;
         }
-        if (filter->find(to, last) < 0) {
+        if (is_gone) {
             hazards_add(hazards, HAZARD_CONSUMER,
-                        "`%s` of the consumer `%s` names `%.*s`, which version %u does not have",
-                        filter->key, who, BYTES_FORMAT(name), machine_version(to));
+                        "`%s` of the consumer `%s` names `%.*s`, which version %u does not have%s",
+                        filter->key, who, BYTES_FORMAT(name), machine_version(to),
+                        is_match ? "" : ": keep it for live orders, and add its replacement");
         } else if (is_match && allows_value(from, name, item) && !allows_value(to, last, item)) {
             hazards_add(
                 hazards, HAZARD_CONSUMER,

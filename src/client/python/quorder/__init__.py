@@ -27,8 +27,8 @@ __all__ = [
     "AlreadyExists", "AsyncClient", "AsyncJob", "BadRequest", "Client", "Closed", "Consumer", "Counts",
     "Erasure", "Event", "Failed", "FailedEvent", "Forbidden", "Insufficient", "Internal",
     "InvalidAttribute", "InvalidMachine", "InvalidTransition", "Job", "LocalOverloaded", "Machine",
-    "NeedsConsent", "NotFound", "NotLeader", "NotUnique", "Order", "Overloaded", "PositionLost", "ProtocolError",
-    "QuorderError", "Receipt", "Record", "Refusal", "Refused", "RequestIdReused", "Resource",
+    "NeedsConsent", "NotFound", "NotLeader", "NotUnique", "Order", "Overloaded", "PositionLost",
+    "ProtocolError", "QuorderError", "Receipt", "Record", "Refusal", "Refused", "RequestIdReused", "Resource",
     "ResourceChange", "ResourceTaken", "Retention", "Status", "Timeout", "Unauthorized", "Unavailable",
     "UnknownMethod", "UnknownOutcome", "Unreachable", "VersionConflict", "WrongCluster",
 ]

@@ -55,7 +55,7 @@ def _addresses_of(endpoints: Endpoints) -> List[str]:
     """Splits endpoints at commas and blanks, since settings files use both. Without endpoints, reads
     QUORDER_ENDPOINTS. Raises ValueError for an invalid address."""
     if endpoints is None or isinstance(endpoints, _Default):
-        endpoints = os.environ.get("QUORDER_ENDPOINTS", DEFAULT_ENDPOINTS)
+        endpoints = os.environ.get("QUORDER_ENDPOINTS", str(DEFAULT_ENDPOINTS))
         if not endpoints.strip(", \t\r\n"):
             raise ValueError("QUORDER_ENDPOINTS is empty; give it the host:port of a node")
     if isinstance(endpoints, str):

@@ -369,3 +369,10 @@ class SharedBucket(Downloading):
         self.check("--epoch", older)
         self.assertRegex(str(self.restore_copy(self.sealed, "--epoch", older)[1]),
                          f"up to event {seq} .*'unread': \\[\\]")
+
+        # The next restore inherits nothing from the history that was not chosen.
+        self.restore("--epoch", older)
+        self.open("--accept-loss")
+        self.upload("restored-backup", "real-4")
+        self.restore()
+        self.assertEqual(self.read_report()["erasures"], [])

@@ -505,7 +505,7 @@ class DryRuns(harness.Test):
 
     def test_gaps_of_the_prediction_are_reported(self):
         rows = [{"id": "g-1", "state": "DUE", "created_at": "2024-01-01"}]
-        words = ("-m", "bill", "--dry-run")
+        words = ("-m", "bill", "--dry-run", "--accept", "expired")
         self.assertNotIn("Not predicted", self.run_file("import", rows, *words)[3])
         self.assertIn("Not predicted: timeouts", self.run_file("import", rows, *words, "--events")[3])
         status, sums, _, err = self.run_file("import", rows, *words, TMPDIR=str(self.cluster.directory / "no"))

@@ -22,7 +22,7 @@ class Owners(market.MarketTest):
         for old, new in replacements:
             self.assertIn(old, source)
             source = source.replace(old, new, 1)
-        return str(self.market.call("machine.put", source=source).get("warnings"))
+        return str(self.market.call("machine.put", source=source, accept=["owners"]).get("warnings"))
 
     def listed(self, who, query):
         """Follows the header Link, and returns the ids of all pages."""

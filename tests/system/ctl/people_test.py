@@ -152,12 +152,12 @@ class People(harness.Test):
             self.cluster.restart(n, "--disk-reserve", "1")
         self.wait_for_status(0, "healthy: ")
 
-    def test_put_warns_only_about_effects_that_remain_broken(self):
-        def put(*sources):
+    def test_put_stops_only_at_effects_that_remain_broken(self):
+        def put(*sources, status=0):
             paths = [self.cluster.directory / f"put-{n}.yaml" for n in range(len(sources))]
             for path, source in zip(paths, sources):
                 path.write_text(source)
-            return self.ctl("machine", "put", *map(str, paths)).stderr
+            return self.ctl("machine", "put", *map(str, paths), status=status).stderr
 
         def tour(version, attribute):
             return (DEFINITION.replace("walk", "tour").replace("version: 1", f"version: {version}")
@@ -166,8 +166,8 @@ class People(harness.Test):
         guide = (tour(2, "tour").replace("machine: tour", "machine: guide")
                  .replace("to: GONE", "to: GONE, then: [{create: tour, id: tour, with: {guide: id}}]"))
         self.assertEqual(put(tour(1, "note"), guide, tour(2, "guide")), "")
-        self.assertRegex(put(guide, tour(3, "note")),
-                         r"^\S+put-1.yaml:2:10: warning: version 3 of `tour` has no attribute `guide`.*\n$")
+        self.assertRegex(put(guide, tour(3, "note"), status=4),
+                         r"^effect +version 3 of `tour` has no attribute `guide`.*\nNothing was changed")
 
     def test_errors_name_the_mistake(self):
         self.ctl("machine", "put", harness.definition("order@1"), harness.definition("payment"))

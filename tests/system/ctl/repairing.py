@@ -49,7 +49,8 @@ class Repairing(harness.Test):
 
     def put(self, attributes, events="", more=""):
         self.version += 1
-        self.call("machine.put", source=definition(self.machine, self.version, attributes, events, more))
+        self.call("machine.put", source=definition(self.machine, self.version, attributes, events, more),
+                  accept=["retention"])
 
     def create(self, name, *events, **attributes):
         self.call("order.create", name, machine=self.machine, attributes=attributes)

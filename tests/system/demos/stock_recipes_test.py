@@ -174,7 +174,7 @@ class WithPayments(Recipe):
                 self.q.send(sale, "cancel")
             goods = f'goods:={{"mug": {count}}}' if count else "goods:={}"
             self.ctl("order", "amend", sale, "--state", "SHIPPED", "-a", "open:={}", "-a", goods,
-                     "-a", f"total:={100 * count}", "--reason", "ended")
+                     "-a", f"total:={100 * count}", "--reason", "ended", "--accept", "stock")
         self.assertEqual([one.attributes["payment_id"] for one in self.q.orders("refund")],
                          ["unshipped.payment"])
         self.assertEqual(self.level("stock"), (82, 0))

@@ -68,7 +68,7 @@ class Language(harness.Test):
         return self.connection.call(method, **{"timeout_ms": 60_000, **params})
 
     def put(self, version=1, **replaced):
-        return self.call("machine.put", source=sale(self.name, version, **replaced))
+        return self.call("machine.put", source=sale(self.name, version, **replaced), accept=["retention"])
 
     def create(self, order, **attributes):
         self.call("order.create", id=order, machine=self.name, attributes=attributes)
@@ -199,7 +199,7 @@ class Language(harness.Test):
         self.put(2, period=("90d", "200d"))
         self.call("keep.release", name="some")
         self.advance(DAY)
-        self.assertIn("`forget`", self.put(3)["warnings"][0]["why"])
+        self.put(3)
         self.advance(DAY - 1)
         self.assertEqual(self.find(phone="1"), ["b"])
         self.advance(1)

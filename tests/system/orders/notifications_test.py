@@ -255,7 +255,7 @@ class OneNode(Base):
         self.assertRegex(self.manage("put", "--from-seq", 1), warning)
         self.act("remove")
         self.assertNotIn("warnings", self.act("put", machines=["parcel"], from_seq=1))
-        self.assertIn("The consumer is stopped", self.act("put")["warnings"][0])
+        self.assertIn("The consumer is stopped", self.act("put", accept=["filter"])["warnings"][0])
 
     def test_invalid_parameters(self):
         too_many = {f"X-{n}": "" for n in range(17)}
@@ -278,7 +278,8 @@ class OneNode(Base):
     def test_warnings(self):
         self.assertNotIn("warnings", self.act("put", machines=["parcel"], events=["create", "ship"],
                                               include=["*"], enters=["NEW"], match={"shop": "a"}))
-        printed = self.manage("put", "-m", "parcel", "-m", "parsel", "--state", "OLD", "--enters", "SHIPED",
+        printed = self.manage("put", "--accept=filter",
+                              "-m", "parcel", "-m", "parsel", "--state", "OLD", "--enters", "SHIPED",
                               "--event", "sink", "--include", "mail", "--match", "seller=a")
         for name in ("parsel", "OLD", "SHIPED", "sink", "mail", "seller"):
             self.assertRegex(printed, f"Warning: .*`{name}`")
@@ -307,7 +308,7 @@ class OneNode(Base):
         before = self.listed()
         self.manage("put", "--new-secret")
         self.assertEqual(self.listed(), dict(before, secret_version=2))
-        self.manage("put", "--new-secret", "--url", URL)
+        self.manage("put", "--new-secret", "--url", URL, "--accept", "filter")
         self.assertEqual(self.listed("secret_version", "enters"), [3, None])
         self.act("put", secret_version=1)
         self.act("remove")
@@ -456,7 +457,7 @@ class ThreeNodes(Base):
                 ({"workers": ["mailer"]}, mailer, reader, "operate"),
                 ({}, operator, reader, "operate"),
                 ({"url": URL, "headers": {"X-Key": "k-4711"}}, operator, mailer, "operate"))):
-            self.act("put", **definition)
+            self.act("put", accept=["filter"], **definition)
             self.create(number)
             lease = {"name": self.name, "lease": allowed.call("consumer.take", name=self.name)["lease"]}
             for verb, params in (("take", {"name": self.name}), ("renew", lease), ("done", lease)):
@@ -472,7 +473,8 @@ class ThreeNodes(Base):
 
         for machines, shop in ((["parcel"], "north"), (["letter"], None), (["letter", "parcel"], None),
                                (None, None)):
-            self.call("consumer.put", name="matching", machines=machines, match={"shop": "north"})
+            self.call("consumer.put", name="matching", machines=machines, match={"shop": "north"},
+                      accept=["filter"])
             for params in ({}, {"name": "matching"}):
                 for principal, seen in ((seller, shop), (reader, "north")):
                     listed = principal.call("consumer.list", **params)["consumers"]

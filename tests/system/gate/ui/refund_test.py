@@ -279,7 +279,7 @@ class Refund(page.PageTest):
         self.select("[name='state of the order']", "SHIPPED")
         self.fill(payment_id="p-9", tracking_id="t-9")
         self.press("Correct order")
-        self.see("These goods will be for sale again", "#ask")
+        self.see("Released goods are for sale again", "#ask")
         self.assertEqual(self.stored("left")["state"], "PLACED")
         self.press("Correct order")
         eventually(lambda: self.stored("left")["state"] == "SHIPPED")

@@ -6,6 +6,8 @@ import { statesInSequence } from '../../base/states.js';
 import { confirmChange } from '../../components/forms/changes.js';
 import { valueToField } from '../../components/forms/fields.js';
 
+const ACCEPT = '"accept":["stock"],';
+
 /* Shows the dialog for a manual correction of an order. Calls `onCorrected` after the change. */
 export function confirmCorrection({ id, version, state, attributes }, outline, onCorrected) {
   const reason = { name: 'reason for the correction', type: 'string', own: true };
@@ -20,17 +22,7 @@ export function confirmCorrection({ id, version, state, attributes }, outline, o
     return callGateway(`/orders/${path(id)}/amend`, { method: 'POST', headers: { ...headers, 'If-Match': `"${version}"` },
       body: `{${more}"reason":${JSON.stringify(form.elements[reason.name].value)},${next === state ? '' : `"state":${JSON.stringify(next)},`}"attributes":${changes}}` });
   };
-  let accept = ''; // The consent that the warning has asked for.
-  const rehearse = (...sent) => amend(...sent, `${accept}"dry_run":true,"explain":true,`).catch(async (error) => {
-    if (error.body?.code === 'needs_consent' && !accept) {
-      accept = `"accept":${JSON.stringify([error.body.kind])},`;
-      const order = await rehearse(...sent);
-      return { ...order, needsConsent: Boolean(order.hazards) };
-    }
-    // The real request explains a refusal, or repeats a correction whose answer was lost.
-    if (error.status >= 400 && error.status < 429) return {};
-    throw error;
-  });
+  let changesStock = false; // The user then confirms a warning, which is the consent.
   confirmChange({
     title: `Correct ${id}?`,
     text: 'This sets the state and the values directly, whatever the machine allows. Effects of earlier events are not reverted. To remove a value, empty its field.',
@@ -39,16 +31,19 @@ export function confirmCorrection({ id, version, state, attributes }, outline, o
     verb: 'Correct order',
     values: attributes,
     warn: async (changes, headers, form) => {
-      accept = '';
-      const { hazards = [], needsConsent } = await rehearse(changes, headers, form);
-      accept = needsConsent ? accept : '';
+      // The real request explains a refusal, or repeats a correction whose answer was lost.
+      const { hazards = [] } = await amend(changes, headers, form, `${ACCEPT}"dry_run":true,"explain":true,`).catch((error) => {
+        if (error.status >= 400 && error.status < 429) return {};
+        throw error;
+      });
+      changesStock = hazards.some(({ kind }) => kind === 'stock');
       // The form itself shows the new values, so they alone need no second look.
       return hazards.some(({ kind }) => kind !== 'values')
         && `With this correction, ${hazards.flatMap(({ reasons }) => Object.keys(reasons)).join(', and ')}.`
-          + (needsConsent ? ' These goods will be for sale again. If they have left, send the event instead.' : '');
+          + (changesStock ? ' Released goods are for sale again. If they have left, send the event instead.' : '');
     },
     send: async (changes, headers, form) => {
-      await amend(changes, headers, form, accept);
+      await amend(changes, headers, form, changesStock ? ACCEPT : '');
       onCorrected();
     },
   });

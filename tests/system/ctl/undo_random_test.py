@@ -97,7 +97,7 @@ class Scene:
                 path.write_text(source)
             if self.node.ctl("machine", "check", *paths, status=None).returncode == 0:
                 for source in sources:
-                    self.node.call(1, "machine.put", source=source)
+                    self.node.call(1, "machine.put", source=source, accept=["minutes", "retention", "owners"])
                 return sources
 
     def play(self):

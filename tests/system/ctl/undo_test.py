@@ -259,7 +259,7 @@ class Batches(Restoring):
                    operations=[transition("p", "send", request_id="s"), amendment("erased")])
 
         self.root("backup", "create", f"{self.backup}/")
-        self.restore()
+        self.restore("--open")
         self.assertIn("already undone: 1", self.ctl(*UNDO, "--event=send", "--id=p", token="fixer").stdout)
         records = self.call("audit.read")["records"]
         self.assertEqual([one["number"] for one in records], list(range(1, len(records) + 1)))

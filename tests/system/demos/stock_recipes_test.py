@@ -82,7 +82,7 @@ class Upgrade(Recipe):
         source = SPLIT["split-sale"].replace("attributes:\n", "attributes:\n  kept: {type: counts}\n")
         path.write_text(source.replace("open <= goods", "open <= goods and kept = nil")
                         + re.search(r"migrate: \{set: \{goods.*", NOTES)[0])
-        self.ctl("machine", "put", path)
+        self.ctl("machine", "put", path, "--accept", "effect")
         self.ctl(*re.search(r"machine migrate split-sale .*", NOTES)[0].split())
         with self.assertRaises(quorder.InvalidTransition):
             self.q.create("too-many", "return", sale="returned", goods={"mug": 2})

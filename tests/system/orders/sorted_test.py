@@ -192,7 +192,7 @@ class Model(harness.Test):
 
     def put(self, **options):
         self.version += 1
-        self.client.call("machine.put", source=definition(self.version, **options))
+        self.client.call("machine.put", source=definition(self.version, **options), accept=["retention"])
 
     def await_index(self):
         for node in self.cluster.all():

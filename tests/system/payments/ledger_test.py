@@ -34,7 +34,7 @@ class Ledger(Reconciliation):
         for name in "purchase", "remittance":
             source = re.sub(r"(?m)(?<=^version: )\d+", lambda old: str(int(old[0]) + increment),
                             shop.DEFINITIONS[name])
-            self.call("machine.put", source=f"{source}keep: {keep}\n")
+            self.call("machine.put", source=f"{source}keep: {keep}\n", accept=["retention"])
 
     def remove_old_orders(self):
         """Retention removes ended sales, and half of the settled payments. The others lose their events."""

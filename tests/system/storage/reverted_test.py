@@ -105,8 +105,9 @@ class ShortPeriod(Reverting):
     def test_removed_events_hide_no_write(self) -> None:
         """Retention removes the last event before the snapshot, and the first and last one after it."""
         def put_cart(version: int, keep: str) -> None:
-            self.call("machine.put", source=f"machine: cart\nversion: {version}\nkeep: {keep}\ninitial: A\n"
-                                            "states: {A: {final: true}}\nevents: {}\n")
+            self.call("machine.put", accept=["retention"],
+                      source=f"machine: cart\nversion: {version}\nkeep: {keep}\ninitial: A\n"
+                             "states: {A: {final: true}}\nevents: {}\n")
 
         def create(*orders: str) -> None:
             for order in orders:
@@ -144,7 +145,7 @@ class ExpiredEffect(Reverting):
         self.finish_backup()
         self.revert()
         self.create("new")
-        self.call("machine.put", source=notice + "version: 2\nkeep: 1s")
+        self.call("machine.put", source=notice + "version: 2\nkeep: 1s", accept=["retention"])
         harness.eventually(lambda: any(one["first_seq"] > 3 for one in self.call("keep.status")["machines"]),
                            what="retention")
         self.recover()
@@ -178,7 +179,7 @@ class AfterTheOpening(Reverting):
         self.follow()
         self.call("timeouts.resume")
         self.create("lost", "send")
-        self.call("machine.put", source=notice + "version: 2\nkeep: 1s")
+        self.call("machine.put", source=notice + "version: 2\nkeep: 1s", accept=["retention"])
         harness.eventually(lambda: any(one["first_seq"] > 7 for one in self.call("keep.status")["machines"]),
                            what="retention")
         self.open("--reverted", "--accept-loss", "--recreated")

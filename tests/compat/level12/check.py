@@ -61,7 +61,7 @@ class Store(level_11.Store):
         """Runs the release's handlers and workers on its live orders, and on new ones. Except in the killed
         cluster, new orders get the definitions of this build."""
         if self.kind != "killed":
-            story.put_shop(self.nodes)
+            story.put_shop(self.nodes, "--accept", "effect")
         for phase, *prefixes in ("start", "new"), ("finish", *parts, "new"):
             self.faults += story.run_shop(self.nodes, phase, *prefixes)
             self.counts["steps"] += 1

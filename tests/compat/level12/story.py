@@ -48,9 +48,10 @@ OVERSIZED = (({"goods": dict(NAMES, more=1)}, 204, {"attribute": "goods", "why":
 AMENDMENT = {"id": "a tenant", "reason": "back", "state": "LIVING"}
 
 
-def put_shop(nodes):
+def put_shop(nodes, *options):
     """Uploads the definitions that the project of the nodes ships."""
-    ctl(nodes, "machine", "put", *sorted(nodes.build.project.glob("cluster/definitions/shop/*.yaml")))
+    files = sorted(nodes.build.project.glob("cluster/definitions/shop/*.yaml"))
+    ctl(nodes, "machine", "put", *files, *options)
 
 
 def run_shop(nodes, phase, *prefixes):

@@ -12,40 +12,45 @@ report_conflict(struct series *series, uint64_t start, uint64_t newer)
 {
     struct rivals rivals;
     rivals_find(series, newer, &rivals);
-    bool has_conflict =
+    bool is_found =
         rivals.count > 0 && (newer == start || rivals.items[rivals.count - 1].epoch >= start);
-    if (has_conflict) {
+    if (is_found) {
         rivals_print(&rivals, "quorderd");
     }
     rivals_free(&rivals);
-    return has_conflict;
+    return is_found;
 }
 
 bool
 history_check_single(struct series *series, uint64_t epoch, bool reads_later_epochs, char *why_out)
 {
-    bool has_conflict = report_conflict(series, epoch, epoch);
+    bool is_found = report_conflict(series, epoch, epoch);
     for (uint64_t later = epoch;
          reads_later_epochs && (later = series_next_epoch(series, later)) != 0;) {
-        has_conflict = report_conflict(series, epoch, later) || has_conflict;
+        is_found = report_conflict(series, epoch, later) || is_found;
     }
-    if (has_conflict) {
-        (void)snprintf(why_out, ARCHIVE_WHY_MAX,
-                       "nothing was restored: add the --epoch of the real cluster. `quorderd "
-                       "recover --data DIR --look` shows the epoch of a stopped member");
+    if (is_found) {
+        (void)snprintf(
+            why_out, ARCHIVE_WHY_MAX,
+            "nothing was restored: use the listed --epoch that the real cluster had then");
     }
-    return !has_conflict;
+    return !is_found;
 }
 
+/* Reports whether the epoch ran alongside an earlier or a later one. */
 static bool
-has_later_rival(struct series *series, uint64_t epoch)
+has_conflict(struct series *series, uint64_t epoch)
 {
+    struct rivals earlier;
+    rivals_find(series, epoch, &earlier);
+    bool has_earlier = earlier.count > 0;
+    rivals_free(&earlier);
     for (uint64_t later = epoch; (later = series_next_epoch(series, later)) != 0;) {
         if (history_excludes(series, epoch, later)) {
             return true;
         }
     }
-    return false;
+    return has_earlier;
 }
 
 bool
@@ -53,7 +58,7 @@ history_select(struct series *series, uint64_t epoch, bool reads_later_epochs, c
 {
     uint64_t next = series_next_epoch(series, epoch);
     if (reads_later_epochs && next != 0 && series_next_epoch(series, epoch - 1) == epoch &&
-        !has_later_rival(series, epoch)) {
+        !has_conflict(series, epoch)) {
         (void)snprintf(why_out, ARCHIVE_WHY_MAX,
                        "epoch %" PRIu64 " began after the last write of epoch %" PRIu64
                        ", so its erasures may be real. If it continues your cluster, use --until "

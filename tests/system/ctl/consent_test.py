@@ -134,10 +134,11 @@ class Uploads(Test):
         self.ctl("machine", "put", renamed)
 
     def test_replaced_event(self):
-        replaced = self.file(2, edit(SALE, "pay:", "settle:"))
-        self.call("consumer.put", name=self.name, machines=[self.name], events=["pay"])
+        replaced = self.file(2, edit(SALE, "pay:", "settle:", "ship:", "send:"))
+        self.call("consumer.put", name=self.name, machines=[self.name], events=["pay", "ship", "settle"])
         self.assertIn("keep it for live orders", self.ctl("machine", "put", replaced, status=4).stderr)
-        self.ctl("consumer", "update", self.name, "--event", "pay", "--event", "settle")
+        events = (f"--event={event}" for event in ("pay", "ship", "settle", "send"))
+        self.ctl("consumer", "update", self.name, *events)
         self.ctl("machine", "put", replaced)
 
     def test_a_match_follows_a_rename(self):
@@ -193,6 +194,12 @@ class Changes(Test):
         self.call("order.amend", state="PAID", **amend)
         self.call("order.batch", atomic=True, operations=[operation | {"accept": ["stock"]}])
         self.assertEqual(self.call("order.refusals", id=self.name)["refusals"], [])
+
+    def test_removed_goods_count_as_spent(self):
+        picked = edit(SALE, "spends: [stock]", "accepts: [goods], removes: {stock: goods}")
+        self.ctl("machine", "put", self.file(2, picked))
+        self.sell()
+        self.assert_refused("stock", "order.amend", id=self.name, state="SHIPPED", reason="lost scan")
 
     def test_retry_of_an_accepted_amendment(self):
         self.sell()

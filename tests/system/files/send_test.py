@@ -156,6 +156,9 @@ class Send(Bills):
         self.assertIn("its values lost", self.send(DATED + ties, moved=3, refused=1))
         self.send(self.file.read_text(), moved=1)
         self.assertEqual([self.paid(order) for order in "abc"], [100, 8, 9])
+        self.create("d")
+        delayed = "@d,PART,100,2025-03-05 @d,LATE,,2025-02-01 @d,PART,50,2025-03-01"
+        self.assertIn("its values lost", self.send(DATED + delayed, moved=2, refused=1))
 
     def test_changed_amount_stays_refused(self) -> None:
         self.send(DATED + "@a,PART,5,2025-01-01", moved=1)

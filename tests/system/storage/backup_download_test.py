@@ -332,6 +332,7 @@ class SharedBucket(Downloading):
         self.upload("production-backup", "before")
         self.swap_node("production", "staging")
         self.upload("staging-backup", "test-2")
+        during_staging = self.call("order.get", id="test-2")["created_at"]
         self.download()
         self.assertEqual(self.verify()[1], [])
         self.assertIn("'overlaps': []", str(self.restore_copy(self.sealed, "--until", until)))
@@ -374,5 +375,7 @@ class SharedBucket(Downloading):
         self.restore("--epoch", older)
         self.open("--accept-loss")
         self.upload("restored-backup", "real-4")
+        latest = max(int(path.name.split(".")[1]) for path in self.backup.glob("*.log"))
+        self.assertIn(f"--epoch {older} ", self.refusal("--until", during_staging, f"--epoch={latest}"))
         self.restore()
         self.assertEqual(self.read_report()["erasures"], [])

@@ -392,15 +392,18 @@ string_at(json_t *object, const char *key)
     return text != NULL ? text : "";
 }
 
-/* Reports whether an order can return to the state with an event that requires a value, as with
+/* Reports whether an order can return to the state with an event that requires an amount, as with
  * instalments. Being in or past that state then does not show that a row was applied. */
 static bool
-takes_values_again(const struct machine *machine, int32_t state)
+takes_amounts_again(const struct machine *machine, int32_t state)
 {
     for (uint32_t i = 0; i < machine_ways_count(machine); i++) {
         struct machine_way way = machine_way(machine, i);
         for (uint16_t k = 0; way.to == state && k < machine_attribute_count(machine); k++) {
-            if (machine_way_requires(machine, i, k) &&
+            enum machine_type type = machine_attribute_type(machine, k);
+            bool is_amount = type == MACHINE_INTEGER || type == MACHINE_NUMBER ||
+                             type == MACHINE_COUNTS || type == MACHINE_AMOUNTS;
+            if (is_amount && machine_way_requires(machine, i, k) &&
                 can_reach(machine, state, way.from, QO_STATES_MAX)) {
                 return true;
             }
@@ -424,8 +427,8 @@ judge_unclaimed_rows(struct matching *matching)
             continue;
         }
         const struct past_event *similar = find_similar(matching, one);
-        row->must_apply = row->was_advanced && row->has_values && similar == NULL &&
-                          takes_values_again(versions->latest, row->state);
+        row->must_apply = row->was_reordered && row->has_values && similar == NULL &&
+                          takes_amounts_again(versions->latest, row->state);
         if (was_skipped(matching, row, next)) {
             set_match(row, MATCH_SKIPPED, next);
         } else if (similar != NULL) {

@@ -71,14 +71,15 @@ set_keys(struct sorted_row *list, size_t count, bool is_reversed)
     }
 }
 
-static void
-mark_advanced(struct sorted_row *list, size_t count)
+static bool
+is_reordered(const struct sorted_row *list, size_t count)
 {
-    uint64_t first_line = UINT64_MAX;
-    for (size_t i = count; i-- > 0;) {
-        list[i].row.was_advanced = first_line < list[i].row.line;
-        first_line = list[i].row.was_advanced ? first_line : list[i].row.line;
+    for (size_t i = 1; i < count; i++) {
+        if (list[i].row.line < list[i - 1].row.line) {
+            return true;
+        }
     }
+    return false;
 }
 
 static void
@@ -99,13 +100,14 @@ sort_order(struct row *first, bool is_reversed)
     }
     set_keys(list, count, is_reversed);
     qsort(list, count, sizeof *list, compare_keys);
-    mark_advanced(list, count);
+    bool was_reordered = is_reordered(list, count);
     next = 0;
     for (struct row *place = first; place != NULL; place = place->next) {
         if (row_is_dated(place)) {
             struct row *row = &list[next++].row;
             row->next = place->next;
             row->is_first = place->is_first;
+            row->was_reordered = was_reordered;
             *place = *row;
         }
     }

@@ -63,19 +63,26 @@ allows_value(const struct machine *machine, struct bytes name, const json_t *val
     return count == 0;
 }
 
-/* A consumer that lists a name which only `to` has is prepared for a replacement. It still needs
- * the old name for live orders. */
 static bool
-lists_new_name(const struct consumer_filter *filter, const json_t *names,
-               const struct machine *from, const struct machine *to)
+has_name(const struct consumer_filter *filter, const struct machine *latest,
+         const struct machine *version, struct bytes name)
 {
+    return (filter->part == LINEAGE_PARTS ? filter->find(version, name)
+                                          : lineage_find(latest, filter->part, version, name)) >= 0;
+}
+
+/* Reports whether a consumer lists a new name for each one that `to` removes. It still needs the
+ * old names for live orders. */
+static bool
+lists_replacements(const struct consumer_filter *filter, const json_t *names,
+                   const struct machine *from, const struct machine *to)
+{
+    int balance = 0;
     for (size_t i = 0; i < json_array_size(names); i++) {
         struct bytes name = bytes_text(json_string_value(json_array_get(names, i)));
-        if (filter->find(from, name) < 0 && filter->find(to, name) >= 0) {
-            return true;
-        }
+        balance += has_name(filter, to, to, name) - has_name(filter, to, from, name);
     }
-    return false;
+    return json_is_array(names) && balance >= 0;
 }
 
 static void
@@ -94,7 +101,7 @@ check_filter(const struct consumer_filter *filter, json_t *consumer, const struc
             filter->part == LINEAGE_PARTS ? name : lineage_last_name(to, filter->part, name);
         bool is_gone = filter->find(to, last) < 0;
         if (filter->find(from, name) < 0 ||
-            (is_gone && lists_new_name(filter, place.container, from, to))) {
+            (is_gone && lists_replacements(filter, place.container, from, to))) {
             continue;
         }
         if (is_gone) {

@@ -6,14 +6,20 @@
 
 #include "backup/rivals.h"
 
-/* Prints the choices if `newer` has a rival that a restore from `start` reads. */
+/* Prints the choices if a restore from `start` reads both `newer` and one of its rivals. */
 static bool
-report_conflict(struct series *series, uint64_t start, uint64_t newer)
+report_conflict(struct series *series, uint64_t start, uint64_t selected, uint64_t newer)
 {
+    if (newer == selected || history_excludes(series, selected, newer)) {
+        return false;
+    }
     struct rivals rivals;
+    bool is_found = false;
     rivals_find(series, newer, &rivals);
-    bool is_found =
-        rivals.count > 0 && (newer == start || rivals.items[rivals.count - 1].epoch >= start);
+    for (uint32_t i = 0; i < rivals.count && !is_found; i++) {
+        uint64_t older = rivals.items[i].epoch;
+        is_found = (newer == start || older >= start) && !history_excludes(series, selected, older);
+    }
     if (is_found) {
         rivals_print(&rivals, "quorderd");
     }
@@ -22,17 +28,24 @@ report_conflict(struct series *series, uint64_t start, uint64_t newer)
 }
 
 bool
-history_check_single(struct series *series, uint64_t epoch, bool reads_later_epochs, char *why_out)
+history_check_single(const char *directory, uint64_t start, uint64_t selected,
+                     bool reads_later_epochs, char *why_out)
 {
-    bool is_found = report_conflict(series, epoch, epoch);
-    for (uint64_t later = epoch;
-         reads_later_epochs && (later = series_next_epoch(series, later)) != 0;) {
-        is_found = report_conflict(series, epoch, later) || is_found;
+    struct series all; /* history_select() has hidden epochs of the restore's own series. */
+    if (!series_open_with_omitted(directory, &all, why_out)) {
+        return false;
     }
+    bool is_found = report_conflict(&all, start, selected, start);
+    for (uint64_t later = start;
+         reads_later_epochs && (later = series_next_epoch(&all, later)) != 0;) {
+        is_found = report_conflict(&all, start, selected, later) || is_found;
+    }
+    series_close(&all);
     if (is_found) {
         (void)snprintf(
             why_out, ARCHIVE_WHY_MAX,
-            "nothing was restored: use the listed --epoch that the real cluster had then");
+            "nothing was restored: use the listed --epoch that the real cluster had then%s",
+            selected != 0 ? ", or move the files of the other epoch away" : "");
     }
     return !is_found;
 }

@@ -9,11 +9,12 @@
 
 #include "backup/series.h"
 
-/* Fails, and prints the choices, if a restore from `epoch` would have to guess. If it
- * `reads_later_epochs` for its report, these count too, because a staging cluster's erasures and
- * revocations must not be applied to the real one. */
-bool history_check_single(struct series *series, uint64_t epoch, bool reads_later_epochs,
-                          char *why_out);
+/* Fails, and prints the choices, if a restore from the epoch `start` reads both sides of a conflict
+ * that `selected`, the value of --epoch or 0, does not decide. If it `reads_later_epochs` for its
+ * report, these count too, because a staging cluster's erasures and revocations must not be applied
+ * to the real one. */
+bool history_check_single(const char *directory, uint64_t start, uint64_t selected,
+                          bool reads_later_epochs, char *why_out);
 /* Applies --epoch: hides all later epochs. Fails if the epoch has no full backup, or if the restore
  * `reads_later_epochs`, and cannot tell whether they are copies or successors. */
 bool history_select(struct series *series, uint64_t epoch, bool reads_later_epochs, char *why_out);

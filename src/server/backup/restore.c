@@ -566,10 +566,8 @@ check_history(struct restore *restore)
         return (options->successors == NULL && options->epoch == 0) ||
                fail_restore(restore, "--successor and --epoch need a directory as --from");
     }
-    /* An --epoch after a conflict does not show which side the cluster has continued. */
-    if (options->epoch != restore->manifest.epoch &&
-        !history_check_single(&restore->series, restore->manifest.epoch,
-                              options->epoch == 0 && reads_later_epochs(options), restore->why)) {
+    if (!history_check_single(restore->series.directory, restore->manifest.epoch, options->epoch,
+                              reads_later_epochs(options), restore->why)) {
         return false;
     }
     return !options->closed || successors_check_choice(&restore->series, restore->manifest.epoch,

@@ -376,6 +376,7 @@ class SharedBucket(Downloading):
         self.open("--accept-loss")
         self.upload("restored-backup", "real-4")
         latest = max(int(path.name.split(".")[1]) for path in self.backup.glob("*.log"))
-        self.assertIn(f"--epoch {older} ", self.refusal("--until", during_staging, f"--epoch={latest}"))
+        for time in until, during_staging:
+            self.assertIn(f"--epoch {older} ", self.refusal("--until", time, f"--epoch={latest}"))
         self.restore()
         self.assertEqual(self.read_report()["erasures"], [])

@@ -1,7 +1,8 @@
 qo_module(machine
     SOURCES
         compile.c events.c machine.c outline.c
-        analysis/dates.c analysis/probe.c analysis/probe_clocks.c analysis/probe_ends.c analysis/spending.c
+        analysis/dates.c analysis/probe.c analysis/probe_clocks.c analysis/probe_ends.c
+        analysis/records.c analysis/spending.c
         checks/check.c checks/check_event.c checks/check_owners.c checks/check_timeout.c checks/fit.c
         checks/held.c checks/influence.c checks/links.c
         checks/reach.c checks/warn.c checks/warn_others.c checks/warn_rules.c checks/warn_senders.c

@@ -133,7 +133,7 @@ class Send(Bills):
     def test_event_that_can_only_stay(self) -> None:
         self.event("pay", attributes={"cents": 500})
         rows, words = "id,state,cents @a,PART,100", "--event refund"
-        self.send(rows)
+        self.assertIn("would be lost", self.send(rows, refused=1))
         self.assertIn("--request-id-column", self.send(rows, words, refused=1))
         self.assertIn("no event `remnid`", self.send("id,state @a,LATE", "--event remnid", refused=1))
         self.assertEqual(self.paid(), 500)
@@ -149,16 +149,38 @@ class Send(Bills):
     def test_sorting_drops_no_payment(self) -> None:
         sent = DATED + "@a,PART,100,2025-01-05 @a,LATE,,2025-02-01 "
         self.send(sent, moved=2)
-        self.assertIn("its values lost", self.send(sent + "@a,PART,50,2025-01-31", refused=1))
+        self.assertIn("would be lost", self.send(sent + "@a,PART,50,2025-01-31", refused=1))
         self.create("b", "c")
         self.event("pay", "b", attributes={"cents": 1})
         ties = "@b,LATE,,2025-03-02 @b,PART,7,2025-03-02 @c,PART,9,2025-03-02 @c,LATE,,2025-03-01"
-        self.assertIn("its values lost", self.send(DATED + ties, moved=3, refused=1))
+        self.assertIn("would be lost", self.send(DATED + ties, moved=3, refused=1))
         self.send(self.file.read_text(), moved=1)
         self.assertEqual([self.paid(order) for order in "abc"], [100, 8, 9])
         self.create("d")
         delayed = "@d,PART,100,2025-03-05 @d,LATE,,2025-02-01 @d,PART,50,2025-03-01"
-        self.assertIn("its values lost", self.send(DATED + delayed, moved=2, refused=1))
+        self.assertIn("would be lost", self.send(DATED + delayed, moved=2, refused=1))
+
+    def test_no_instalment_is_skipped(self) -> None:
+        self.send(DATED + "@a,PART,100,2025-01-05 @a,PART,50,2025-01-31", moved=1, refused=1)
+        self.send(self.file.read_text(), refused=1)
+        self.create("b")
+        self.send(DATED + "@b,PART,100,2025-03-01 @b,LATE,,2025-02-01 @b,PART,50,", moved=2, refused=1)
+        self.send("id,state,payer @a,PART,eva")  # No event fits, so the row only reports the state.
+
+    def test_the_definition_tells_instalments_from_scans(self) -> None:
+        cases = [("accepts: [cents], set: {paid: paid + cents, cents: nil}", "cents", 1),
+                 ("requires: [payer], set: {paid: paid + 100}", "payer", 1),
+                 ("requires: [cents]", "cents", 1),
+                 ("requires: [payer]", "payer", 0),
+                 ("accepts: [payer], set: {tip: tip + 1}", "payer", 0)]
+        head = BILL[:BILL.index("  pay: ")] + BILL[BILL.index("  remind: "):]
+        for version, (rule, column, refused) in enumerate(cases, 8):
+            with self.subTest(rule):
+                self.define(head + f"  pay: {{from: [OPEN, LATE, PART], to: PART, {rule}}}\n", version)
+                self.create(str(version))
+                rows = "@N,PART,1,2025-01-05 @N,LATE,,2025-02-01 @N,PART,2,2025-01-31"
+                self.send(f"id,state,{column},entered_at " + rows.replace("@N", f"@{version}"),
+                          moved=2, refused=refused)
 
     def test_changed_amount_stays_refused(self) -> None:
         self.send(DATED + "@a,PART,5,2025-01-01", moved=1)
@@ -174,7 +196,7 @@ class Send(Bills):
             self.send(rows, refused=2)
             corrected = re.sub(r'\b7000\b|"x"|\bx\b', "500", self.file.read_text())
             self.send(corrected.replace("send-", "sent-"), refused=2)
-            self.send(corrected + corrected.splitlines(keepends=True)[-1], moved=1, refused=1)
+            self.send(corrected + corrected.splitlines(keepends=True)[-1], moved=1, refused=2)
             self.event("remind", order)
             self.send(corrected, moved=1)
             self.event("remind", order)

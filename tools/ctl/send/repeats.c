@@ -392,21 +392,35 @@ string_at(json_t *object, const char *key)
     return text != NULL ? text : "";
 }
 
-/* Reports whether an order can return to the state with an event that requires an amount, as with
- * instalments. Being in or past that state then does not show that a row was applied. */
+/* Reports whether the values suffice for the way, and it records one of them. */
 static bool
-takes_amounts_again(const struct machine *machine, int32_t state)
+records_values(const struct machine *machine, uint32_t way, json_t *values)
 {
+    bool records = false;
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        struct bytes name = machine_attribute_name(machine, i);
+        if (json_object_getn(values, (const char *)name.data, name.size) != NULL) {
+            records = records || machine_way_records(machine, way, i);
+        } else if (machine_way_requires(machine, way, i)) {
+            return false;
+        }
+    }
+    return records;
+}
+
+/* Reports whether the row can be one of several bookings that lead to its state, as an instalment
+ * is. Being in or past that state then does not show that the row was applied. */
+static bool
+is_instalment(const struct sending *sending, const struct candidate *candidate)
+{
+    const struct machine *machine = sending->versions.latest;
     for (uint32_t i = 0; i < machine_ways_count(machine); i++) {
         struct machine_way way = machine_way(machine, i);
-        for (uint16_t k = 0; way.to == state && k < machine_attribute_count(machine); k++) {
-            enum machine_type type = machine_attribute_type(machine, k);
-            bool is_amount = type == MACHINE_INTEGER || type == MACHINE_NUMBER ||
-                             type == MACHINE_COUNTS || type == MACHINE_AMOUNTS;
-            if (is_amount && machine_way_requires(machine, i, k) &&
-                can_reach(machine, state, way.from, QO_STATES_MAX)) {
-                return true;
-            }
+        if (way.to == candidate->row->state &&
+            sending_allows(sending, machine_event_name(machine, way.event)) &&
+            records_values(machine, i, candidate->attributes) &&
+            can_reach(machine, way.to, way.from, QO_STATES_MAX)) {
+            return true;
         }
     }
     return false;
@@ -427,8 +441,7 @@ judge_unclaimed_rows(struct matching *matching)
             continue;
         }
         const struct past_event *similar = find_similar(matching, one);
-        row->must_apply = row->was_reordered && row->has_values && similar == NULL &&
-                          takes_amounts_again(versions->latest, row->state);
+        row->must_apply = similar == NULL && is_instalment(matching->sending, one);
         if (was_skipped(matching, row, next)) {
             set_match(row, MATCH_SKIPPED, next);
         } else if (similar != NULL) {

@@ -71,12 +71,11 @@ struct row {
     uint32_t siblings; /* The other rows of the original file that may equal this one. */
     int32_t state;
     enum row_match match;
-    bool is_first;      /* No row links to this one. */
-    bool was_reordered; /* Sorting has changed the sequence of its order's rows. */
-    bool must_apply;    /* Skipping it could lose a payment. */
-    bool is_outdated;   /* It is certainly older than a row that its order reflects. */
-    bool is_carried;    /* The id comes from a file of refused rows. */
-    bool was_undone;    /* According to that file. */
+    bool is_first;    /* No row links to this one. */
+    bool must_apply;  /* Skipping it could lose a payment. */
+    bool is_outdated; /* It is certainly older than a row that its order reflects. */
+    bool is_carried;  /* The id comes from a file of refused rows. */
+    bool was_undone;  /* According to that file. */
     bool is_valid;
     bool has_values; /* The row has an attribute, such as an amount. */
     bool has_passed; /* The order has been in the row's state. */

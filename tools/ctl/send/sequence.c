@@ -71,17 +71,6 @@ set_keys(struct sorted_row *list, size_t count, bool is_reversed)
     }
 }
 
-static bool
-is_reordered(const struct sorted_row *list, size_t count)
-{
-    for (size_t i = 1; i < count; i++) {
-        if (list[i].row.line < list[i - 1].row.line) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void
 sort_order(struct row *first, bool is_reversed)
 {
@@ -100,14 +89,12 @@ sort_order(struct row *first, bool is_reversed)
     }
     set_keys(list, count, is_reversed);
     qsort(list, count, sizeof *list, compare_keys);
-    bool was_reordered = is_reordered(list, count);
     next = 0;
     for (struct row *place = first; place != NULL; place = place->next) {
         if (row_is_dated(place)) {
             struct row *row = &list[next++].row;
             row->next = place->next;
             row->is_first = place->is_first;
-            row->was_reordered = was_reordered;
             *place = *row;
         }
     }

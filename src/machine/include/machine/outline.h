@@ -29,6 +29,9 @@ struct machine_way machine_way(const struct machine *machine, uint32_t way);
 bool machine_way_requires(const struct machine *machine, uint32_t way, uint16_t attribute);
 /* Whether a command may send the attribute, but need not. */
 bool machine_way_accepts(const struct machine *machine, uint32_t way, uint16_t attribute);
+/* Whether the event records each value that is sent, as it does with a payment. Other values, such
+ * as the place of a scan, only replace the last one. */
+bool machine_way_records(const struct machine *machine, uint32_t way, uint16_t attribute);
 /* Whether any entry of the event has `set` for the attribute. */
 bool machine_event_sets(const struct machine *machine, uint16_t event, uint16_t attribute);
 /* Whether any entry of the event changes the capacity of the resources that the attribute names. */

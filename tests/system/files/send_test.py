@@ -113,10 +113,11 @@ class Send(Bills):
         self.assertEqual(self.paid("b"), 7)
 
     def test_skipped_row_stays_skipped(self) -> None:
-        rows = CYCLE + "@a,PART,300,2025-02-10 @a,LATE,,2025-03-01"
+        rows = CYCLE + "@a,PART,,2025-02-10 @a,LATE,,2025-03-01"
         self.assertIn("needs both --event and --request-id-column",
                       self.send(rows, "--event pay --event remind", moved=3))
         self.send(rows)
+        self.send(rows.replace("PART,,", "PART,300,"), refused=1)
         self.assertEqual(self.paid(), 500)
 
     def test_undated_repeat_is_reported_with_the_rows_after_it(self) -> None:
@@ -269,7 +270,7 @@ class Send(Bills):
         self.define(BILL + "keep: 1s", 8)
         harness.eventually(lambda: not self.client.call("order.history", id=self.name + "a")["events"],
                            what="the removal")
-        self.assertIn("retention has removed", self.send(CYCLE, refused=1))
+        self.assertIn("retention has removed", self.send(CYCLE, refused=2))
         self.event("remind")
         self.assertIn("is not detected", self.send("id,state,cents @a,PART,1", moved=1))
         self.assertEqual(self.paid(), 501)

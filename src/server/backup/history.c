@@ -10,7 +10,7 @@
 static bool
 report_conflict(struct series *series, uint64_t start, uint64_t selected, uint64_t newer)
 {
-    if (newer == selected || history_excludes(series, selected, newer)) {
+    if (history_excludes(series, selected, newer)) {
         return false;
     }
     struct rivals rivals;
@@ -18,7 +18,9 @@ report_conflict(struct series *series, uint64_t start, uint64_t selected, uint64
     rivals_find(series, newer, &rivals);
     for (uint32_t i = 0; i < rivals.count && !is_found; i++) {
         uint64_t older = rivals.items[i].epoch;
-        is_found = (newer == start || older >= start) && !history_excludes(series, selected, older);
+        /* The selected epoch may descend from `start`. Any epoch in between may be a copy. */
+        bool is_read = newer == selected ? older > start : newer == start || older >= start;
+        is_found = is_read && !history_excludes(series, selected, older);
     }
     if (is_found) {
         rivals_print(&rivals, "quorderd");
@@ -45,7 +47,7 @@ history_check_single(const char *directory, uint64_t start, uint64_t selected,
         (void)snprintf(
             why_out, ARCHIVE_WHY_MAX,
             "nothing was restored: use the listed --epoch that the real cluster had then%s",
-            selected != 0 ? ", or move the files of the other epoch away" : "");
+            selected != 0 ? ". If it had neither, move the files with the copy's epoch away" : "");
     }
     return !is_found;
 }

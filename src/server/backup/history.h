@@ -18,8 +18,8 @@ bool history_check_single(const char *directory, uint64_t start, uint64_t select
 /* Applies --epoch: hides all later epochs. Fails if the epoch has no full backup, or if the restore
  * `reads_later_epochs`, and cannot tell whether they are copies or successors. */
 bool history_select(struct series *series, uint64_t epoch, bool reads_later_epochs, char *why_out);
-/* Reports whether the epoch `later` belongs to a cluster that ran alongside the `selected` one,
- * which is the value of --epoch, an ancestor of the restored store, or 0. */
+/* Reports whether the epoch `later` belongs to a cluster that ran alongside the older `selected`,
+ * which may be 0. */
 bool history_excludes(struct series *series, uint64_t selected, uint64_t later);
 
 #endif

@@ -498,6 +498,18 @@ find_series(struct series *own, const struct successors *siblings, uint64_t epoc
     return NULL;
 }
 
+/* Reports whether the epoch ran alongside the restored store, or one of its later ancestors. */
+static bool
+has_later_rival(const struct replay *replay, struct series *series, uint64_t epoch)
+{
+    for (uint64_t later = epoch; (later = ancestry_next(replay->restored, later).epoch) != 0;) {
+        if (history_excludes(series, epoch, later)) {
+            return true;
+        }
+    }
+    return history_excludes(series, epoch, store_applied(replay->restored)->epoch);
+}
+
 /* Visits each earlier epoch that the restored store or a directory knows. Returns false if there is
  * none. */
 static bool
@@ -515,8 +527,9 @@ inherit_epochs(const struct replay *replay, struct series *own, const struct suc
         last_ancestor = is_ancestor ? epoch : last_ancestor;
         if (series == NULL) {
             report_unknown_epoch(replay->report, epoch, "is not in this backup");
-        } else if (history_excludes(series, last_ancestor, epoch)) {
-            continue; /* An earlier restore has chosen the other history. */
+        } else if (history_excludes(series, last_ancestor, epoch) ||
+                   (!is_ancestor && has_later_rival(replay, series, epoch))) {
+            continue; /* This restore, or an earlier one, has chosen the other history. */
         } else if (is_ancestor || series == own) {
             inherit_epoch(replay, series,
                           is_ancestor ? ancestor : (struct ancestor){.epoch = epoch});

@@ -281,7 +281,7 @@ class Epochs(Downloading):
         self.assertEqual(self.restore_copy(self.partial, "--until", seq)[0], [second_epoch, before_branch])
 
 
-class SharedBucket(Downloading):
+class Sharing(Downloading):
     def outlast_the_skew(self) -> None:
         later = time.time() + 3
         harness.eventually(lambda: time.time() > later, what="a later second")
@@ -316,6 +316,32 @@ class SharedBucket(Downloading):
         self.backup = shared
         return seq
 
+
+class OlderCopy(Sharing):
+    def test_a_copy_with_an_older_epoch_erases_nothing(self) -> None:
+        self.upload("original-backup", "first")
+        until = self.call("order.get", id="first")["created_at"]
+        self.cluster.kill(1)
+        shutil.copytree(self.cluster.data(1), self.cluster.directory / "production")
+        self.start()
+        self.begin_epoch()
+        self.create("test-1")
+        self.forget("first")
+        self.outlast_the_skew()
+        self.swap_node("staging", "production")
+        self.begin_epoch()
+        self.upload("production-backup", "real")
+        self.swap_node("production", "staging")
+        self.outlast_the_skew()
+        self.upload("staging-backup", "test-2")
+        self.download()
+        copy, real = re.findall(r"--epoch (\d+)", self.verify()[0])
+        self.assertIn(f"--epoch {copy} ", self.refusal("--until", until, "--epoch", real))
+        self.restore("--epoch", real)
+        self.assertEqual(self.read_report()["erasures"], [])
+
+
+class SharedBucket(Sharing):
     def test_only_writes_after_the_first_backup_of_the_newer_epoch_need_a_choice(self) -> None:
         self.upload("production-backup", "first")
         until = self.call("order.get", id="first")["created_at"]
@@ -376,7 +402,7 @@ class SharedBucket(Downloading):
         self.open("--accept-loss")
         self.upload("restored-backup", "real-4")
         latest = max(int(path.name.split(".")[1]) for path in self.backup.glob("*.log"))
-        for time in until, during_staging:
-            self.assertIn(f"--epoch {older} ", self.refusal("--until", time, f"--epoch={latest}"))
+        for moment in until, during_staging:
+            self.assertIn(f"--epoch {older} ", self.refusal("--until", moment, f"--epoch={latest}"))
         self.restore()
         self.assertEqual(self.read_report()["erasures"], [])

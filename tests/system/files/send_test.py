@@ -166,7 +166,10 @@ class Send(Bills):
         self.send(self.file.read_text(), refused=1)
         self.create("b")
         self.send(DATED + "@b,PART,100,2025-03-01 @b,LATE,,2025-02-01 @b,PART,50,", moved=2, refused=1)
-        self.send("id,state,payer @a,PART,eva")  # No event fits, so the row only reports the state.
+        self.send("id,state,payer @a,PART,eva")  # No event records this value.
+        self.create("c")
+        self.event("pay", "c", attributes={"cents": 5})
+        self.send(DATED + "@c,PART,5,2025-01-01 @c,PART,5,2025-02-01", refused=2)
 
     def test_the_definition_tells_instalments_from_scans(self) -> None:
         cases = [("accepts: [cents], set: {paid: paid + cents, cents: nil}", "cents", 1),
@@ -182,6 +185,11 @@ class Send(Bills):
                 rows = "@N,PART,1,2025-01-05 @N,LATE,,2025-02-01 @N,PART,2,2025-01-31"
                 self.send(f"id,state,{column},entered_at " + rows.replace("@N", f"@{version}"),
                           moved=2, refused=refused)
+
+    def test_incomplete_instalment(self) -> None:
+        self.define(BILL.replace("requires: [cents], accepts: [bank, payer]", "requires: [cents, payer]"), 8)
+        self.create("b")
+        self.send("id,state,cents,payer @b,PART,100,eva @b,PART,50,", moved=1, refused=1)
 
     def test_changed_amount_stays_refused(self) -> None:
         self.send(DATED + "@a,PART,5,2025-01-01", moved=1)

@@ -392,20 +392,17 @@ string_at(json_t *object, const char *key)
     return text != NULL ? text : "";
 }
 
-/* Reports whether the values suffice for the way, and it records one of them. */
 static bool
-records_values(const struct machine *machine, uint32_t way, json_t *values)
+records_a_value(const struct machine *machine, uint32_t way, json_t *values)
 {
-    bool records = false;
     for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
         struct bytes name = machine_attribute_name(machine, i);
-        if (json_object_getn(values, (const char *)name.data, name.size) != NULL) {
-            records = records || machine_way_records(machine, way, i);
-        } else if (machine_way_requires(machine, way, i)) {
-            return false;
+        if (json_object_getn(values, (const char *)name.data, name.size) != NULL &&
+            machine_way_records(machine, way, i)) {
+            return true;
         }
     }
-    return records;
+    return false;
 }
 
 /* Reports whether the row can be one of several bookings that lead to its state, as an instalment
@@ -418,7 +415,7 @@ is_instalment(const struct sending *sending, const struct candidate *candidate)
         struct machine_way way = machine_way(machine, i);
         if (way.to == candidate->row->state &&
             sending_allows(sending, machine_event_name(machine, way.event)) &&
-            records_values(machine, i, candidate->attributes) &&
+            records_a_value(machine, i, candidate->attributes) &&
             can_reach(machine, way.to, way.from, QO_STATES_MAX)) {
             return true;
         }
@@ -441,7 +438,7 @@ judge_unclaimed_rows(struct matching *matching)
             continue;
         }
         const struct past_event *similar = find_similar(matching, one);
-        row->must_apply = similar == NULL && is_instalment(matching->sending, one);
+        row->must_apply = is_instalment(matching->sending, one);
         if (was_skipped(matching, row, next)) {
             set_match(row, MATCH_SKIPPED, next);
         } else if (similar != NULL) {

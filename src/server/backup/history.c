@@ -18,7 +18,7 @@ report_conflict(struct series *series, uint64_t start, uint64_t selected, uint64
     rivals_find(series, newer, &rivals);
     for (uint32_t i = 0; i < rivals.count && !is_found; i++) {
         uint64_t older = rivals.items[i].epoch;
-        /* The selected epoch may descend from `start`. Any epoch in between may be a copy. */
+        /* The replay checks whether the selected epoch descends from `start`. */
         bool is_read = newer == selected ? older > start : newer == start || older >= start;
         is_found = is_read && !history_excludes(series, selected, older);
     }
@@ -42,14 +42,24 @@ history_check_single(const char *directory, uint64_t start, uint64_t selected,
          reads_later_epochs && (later = series_next_epoch(&all, later)) != 0;) {
         is_found = report_conflict(&all, start, selected, later) || is_found;
     }
+    bool is_unchecked = !reads_later_epochs && history_excludes(&all, start, selected);
     series_close(&all);
     if (is_found) {
-        (void)snprintf(
-            why_out, ARCHIVE_WHY_MAX,
-            "nothing was restored: use the listed --epoch that the real cluster had then%s",
-            selected != 0 ? ". If it had neither, move the files with the copy's epoch away" : "");
+        (void)snprintf(why_out, ARCHIVE_WHY_MAX, "nothing was restored: %s",
+                       selected == 0
+                           ? "add the --epoch of the real cluster or, if that is not listed, of "
+                             "the one from which it was restored"
+                           : "this --epoch does not choose between these two. If the real cluster "
+                             "was restored from one of them, use that epoch. Otherwise move the "
+                             "files with the copy's epoch away");
+    } else if (is_unchecked) {
+        (void)snprintf(why_out, ARCHIVE_WHY_MAX,
+                       "nothing was restored: this point belongs to epoch %" PRIu64
+                       ", which ran alongside the --epoch. If it is a copy, move its files away. "
+                       "Otherwise use it as --epoch",
+                       start);
     }
-    return !is_found;
+    return !is_found && !is_unchecked;
 }
 
 /* Reports whether the epoch ran alongside an earlier or a later one. */
@@ -81,6 +91,13 @@ history_select(struct series *series, uint64_t epoch, bool reads_later_epochs, c
                        "%.200s",
                        next, epoch, series->directory);
         return false;
+    }
+    for (uint64_t later = next; later != 0; later = series_next_epoch(series, later)) {
+        if (history_excludes(series, epoch, later)) {
+            (void)printf("Ignoring epoch %" PRIu64
+                         " as a copy, with its erasures and revocations.\n",
+                         later);
+        }
     }
     series_hide_later_epochs(series, epoch);
     if (series->states_count > 0 &&

@@ -232,6 +232,17 @@ is_related(struct store *restored, struct store *other)
     return own != NULL && its != NULL && own->at == its->at;
 }
 
+/* Only a full backup of the selected epoch shows whether a rival is its ancestor, or a copy. */
+static void
+check_descent(const struct replay *replay, struct store *selected)
+{
+    uint64_t start = store_applied(replay->restored)->epoch;
+    if (history_excludes(replay->series, start, replay->job->epoch) &&
+        ancestry_next(selected, start - 1).epoch != start) {
+        replay->job->is_other_history = true;
+    }
+}
+
 /* Returns true if the full backup cannot be loaded, because this is a dry run, or the restore is
  * going to fail for lack of an omitted one. */
 static bool
@@ -275,6 +286,9 @@ continue_from(struct replay *replay, const struct series_state *state)
         (void)snprintf(replay->why, sizeof replay->why, "cluster %s does not descend from this one",
                        manifest->cluster_id);
         return;
+    }
+    if (is_new_epoch && manifest->epoch == replay->job->epoch) {
+        check_descent(replay, store);
     }
     if (replay->index > 0) { /* An earlier epoch has no gap before its first full backup. */
         report_add_unread(replay->report, replay->time < manifest->at ? replay->time : 0,

@@ -42,6 +42,7 @@ struct replay_job {
     struct replay_step steps[REPLAY_ATTEMPTS_MAX];
     /* An omitted full backup that the replay needed, or "". The report is then incomplete. */
     char omitted[SERIES_PATH_MAX];
+    bool is_other_history; /* The restored store is a rival of `epoch`, and not its ancestor. */
 };
 
 /* Exits the process if the backup or the disk makes the store fail. */

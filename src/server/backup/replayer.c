@@ -144,3 +144,9 @@ replayer_run(struct replayer *replayer, bool inherits, struct buf *omitted)
     (void)tree_remove(replayer->job.scratch);
     return report;
 }
+
+bool
+replayer_found_other_history(const struct replayer *replayer)
+{
+    return replayer != NULL && replayer->job.is_other_history;
+}

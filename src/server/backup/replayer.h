@@ -28,5 +28,7 @@ void replayer_prepare(struct replayer *replayer, struct store *store,
 /* Returns the report, or NULL if all attempts have failed. Removes the copy. If the replay needed
  * an omitted full backup, appends a line with its path to `omitted`. */
 json_t *replayer_run(struct replayer *replayer, bool inherits, struct buf *omitted);
+/* Reports whether the replay has found that --epoch rejects the restored history. */
+bool replayer_found_other_history(const struct replayer *replayer);
 
 #endif

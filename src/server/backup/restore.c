@@ -149,6 +149,20 @@ make_report(struct restore *restore)
 }
 
 static bool
+check_descent(struct restore *restore)
+{
+    if (!replayer_found_other_history(restore->options->replayer)) {
+        return true;
+    }
+    (void)snprintf(restore->why, RESTORE_WHY_MAX,
+                   "nothing was restored: this point belongs to epoch %" PRIu32
+                   ", from which the --epoch does not descend. Move the files with that number "
+                   "away, and restore again",
+                   restore->point.epoch);
+    return false;
+}
+
+static bool
 save_report(struct restore *restore)
 {
     const char *directory = restore->options->directory;
@@ -503,7 +517,7 @@ restore_into(struct restore *restore)
     }
     if (restored) {
         make_report(restore);
-        restored = restore->omitted.size == 0 && create_node(restore);
+        restored = restore->omitted.size == 0 && check_descent(restore) && create_node(restore);
     }
     if (!restored) {
         consensus_cancel_restore(directory);
@@ -588,6 +602,7 @@ try_full_backups(struct restore *restore)
         }
         bool has_begun = restore->store[0] != '\0'; /* The node directory was usable. */
         if (!restore->is_directory || !has_begun || restore->omitted.size > 0 ||
+            replayer_found_other_history(restore->options->replayer) ||
             !selection_retry(&restore->selection, &restore->point)) {
             return false;
         }

@@ -295,7 +295,7 @@ class Sharing(Downloading):
         data = self.cluster.directory / "refused"
         done = self.program(harness.SERVER, "restore", "--from", self.backup, "--data", data, "--id=1",
                             "--member=1=127.0.0.1:1", *words)
-        self.assertEqual((done.returncode, data.exists()), (11, False))
+        self.assertEqual((done.returncode, list(data.glob("*"))), (11, []))
         return done.stderr
 
     def swap_node(self, leaving: str, coming: str) -> None:
@@ -327,6 +327,7 @@ class OlderCopy(Sharing):
         self.begin_epoch()
         self.create("test-1")
         self.forget("first")
+        while_copied = time.time_ns() // 1000
         self.outlast_the_skew()
         self.swap_node("staging", "production")
         self.begin_epoch()
@@ -337,6 +338,9 @@ class OlderCopy(Sharing):
         self.download()
         copy, real = re.findall(r"--epoch (\d+)", self.verify()[0])
         self.assertIn(f"--epoch {copy} ", self.refusal("--until", until, "--epoch", real))
+        for words in [], ["--skip-report"]:
+            self.assertIn(f"belongs to epoch {copy}",
+                          self.refusal("--until", while_copied, "--epoch", real, *words))
         self.restore("--epoch", real)
         self.assertEqual(self.read_report()["erasures"], [])
 
@@ -398,7 +402,7 @@ class SharedBucket(Sharing):
                          f"up to event {seq} .*'unread': \\[\\]")
 
         # The next restore inherits nothing from the history that was not chosen.
-        self.restore("--epoch", older)
+        self.assertIn(f"Ignoring epoch {newer} ", self.restore("--epoch", older))
         self.open("--accept-loss")
         self.upload("restored-backup", "real-4")
         latest = max(int(path.name.split(".")[1]) for path in self.backup.glob("*.log"))

@@ -186,6 +186,18 @@ class Send(Bills):
                 self.send(f"id,state,{column},entered_at " + rows.replace("@N", f"@{version}"),
                           moved=2, refused=refused)
 
+    def test_instalment_for_which_no_event_is_named(self) -> None:
+        self.event("pay", attributes={"cents": 5})
+        self.send("id,state,cents @a,PART,70 @a,CLOSED,", "--event close", moved=1, refused=1)
+
+    def test_instalment_with_an_invalid_amount(self) -> None:
+        money = "cents: {type: integer, money: currency}\n  currency: {type: string}"
+        self.define(BILL.replace("cents: {type: integer}", money), 8)
+        self.client.call("order.create", id=self.name + "b", machine=self.name,
+                         attributes={"currency": "EUR"})
+        self.event("pay", "b", attributes={"cents": 5})
+        self.send("id,state,Amount @b,PART,20.005", "--map Amount*money=cents", refused=1)
+
     def test_incomplete_instalment(self) -> None:
         self.define(BILL.replace("requires: [cents], accepts: [bank, payer]", "requires: [cents, payer]"), 8)
         self.create("b")

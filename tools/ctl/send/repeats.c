@@ -406,21 +406,26 @@ records_a_value(const struct machine *machine, uint32_t way, json_t *values)
 }
 
 /* Reports whether the row can be one of several bookings that lead to its state, as an instalment
- * is. Being in or past that state then does not show that the row was applied. */
+ * is. Being in or past that state then does not show that the row was applied. --event tells which
+ * event a row means only if it names one that leads there. */
 static bool
-is_instalment(const struct sending *sending, const struct candidate *candidate)
+is_instalment(const struct sending *sending, int32_t state, json_t *values)
 {
     const struct machine *machine = sending->versions.latest;
+    bool has_allowed = false, fits_allowed = false, fits_any = false;
     for (uint32_t i = 0; i < machine_ways_count(machine); i++) {
         struct machine_way way = machine_way(machine, i);
-        if (way.to == candidate->row->state &&
-            sending_allows(sending, machine_event_name(machine, way.event)) &&
-            records_a_value(machine, i, candidate->attributes) &&
-            can_reach(machine, way.to, way.from, QO_STATES_MAX)) {
-            return true;
+        if (way.to != state) {
+            continue;
         }
+        bool is_allowed = sending_allows(sending, machine_event_name(machine, way.event));
+        bool fits = records_a_value(machine, i, values) &&
+                    can_reach(machine, way.to, way.from, QO_STATES_MAX);
+        has_allowed = has_allowed || is_allowed;
+        fits_allowed = fits_allowed || (fits && is_allowed);
+        fits_any = fits_any || fits;
     }
-    return false;
+    return has_allowed ? fits_allowed : fits_any;
 }
 
 static void
@@ -434,11 +439,11 @@ judge_unclaimed_rows(struct matching *matching)
         struct row *row = (--one)->row;
         row->has_passed = has_entered(matching, row->state, matching->events_end);
         next = one->claimed != NULL ? one->claimed : next;
+        row->must_apply = row->must_apply && one->claimed == NULL;
         if (one->claimed != NULL || one->attributes == NULL) {
             continue;
         }
         const struct past_event *similar = find_similar(matching, one);
-        row->must_apply = is_instalment(matching->sending, one);
         if (was_skipped(matching, row, next)) {
             set_match(row, MATCH_SKIPPED, next);
         } else if (similar != NULL) {
@@ -569,6 +574,8 @@ load_candidates(struct matching *matching, struct row *first)
     matching->rows = matching->rows_end = mem_alloc(count * sizeof *matching->rows);
     for (struct row *row = first; row != NULL; row = row->next) {
         struct record record = rows_record(&matching->sending->rows, row);
+        row->must_apply = record.problem == NULL &&
+                          is_instalment(matching->sending, row->state, record.attributes);
         bool is_valid =
             record.problem == NULL &&
             record_convert_money(&record, json_object_get(matching->order, "attributes"));

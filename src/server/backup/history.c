@@ -38,9 +38,10 @@ history_check_single(const char *directory, uint64_t start, uint64_t selected,
         return false;
     }
     bool is_found = report_conflict(&all, start, selected, start);
-    for (uint64_t later = start;
-         reads_later_epochs && (later = series_next_epoch(&all, later)) != 0;) {
-        is_found = report_conflict(&all, start, selected, later) || is_found;
+    for (uint64_t later = start; (later = series_next_epoch(&all, later)) != 0;) {
+        if (reads_later_epochs || (selected == 0 && history_excludes(&all, start, later))) {
+            is_found = report_conflict(&all, start, selected, later) || is_found;
+        }
     }
     bool is_unchecked = !reads_later_epochs && history_excludes(&all, start, selected);
     series_close(&all);

@@ -541,9 +541,11 @@ inherit_epochs(const struct replay *replay, struct series *own, const struct suc
         last_ancestor = is_ancestor ? epoch : last_ancestor;
         if (series == NULL) {
             report_unknown_epoch(replay->report, epoch, "is not in this backup");
-        } else if (history_excludes(series, last_ancestor, epoch) ||
-                   (!is_ancestor && has_later_rival(replay, series, epoch))) {
-            continue; /* This restore, or an earlier one, has chosen the other history. */
+        } else if (history_excludes(series, last_ancestor, epoch)) {
+            continue; /* An earlier restore has chosen the other history. */
+        } else if (!is_ancestor && has_later_rival(replay, series, epoch)) {
+            report_unknown_epoch(replay->report, epoch,
+                                 "ran alongside this cluster, and may be a copy");
         } else if (is_ancestor || series == own) {
             inherit_epoch(replay, series,
                           is_ancestor ? ancestor : (struct ancestor){.epoch = epoch});

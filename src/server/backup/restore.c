@@ -156,8 +156,9 @@ check_descent(struct restore *restore)
     }
     (void)snprintf(restore->why, RESTORE_WHY_MAX,
                    "nothing was restored: this point belongs to epoch %" PRIu32
-                   ", from which the --epoch does not descend. Move the files with that number "
-                   "away, and restore again",
+                   ", from which the --epoch does not descend. If it is a copy, move its files "
+                   "away. If it was real, use it as --epoch, and repeat the other epoch's erasures "
+                   "and revocations by hand",
                    restore->point.epoch);
     return false;
 }

@@ -341,8 +341,10 @@ class OlderCopy(Sharing):
         for words in [], ["--skip-report"]:
             self.assertIn(f"belongs to epoch {copy}",
                           self.refusal("--until", while_copied, "--epoch", real, *words))
+        self.assertIn(f"--epoch {real} ", self.refusal("--until", while_copied, "--skip-report"))
         self.restore("--epoch", real)
         self.assertEqual(self.read_report()["erasures"], [])
+        self.assertIn(f"epoch {copy} ran alongside", str(self.read_report()["unknown_earlier"]))
 
 
 class SharedBucket(Sharing):

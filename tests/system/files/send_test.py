@@ -190,6 +190,13 @@ class Send(Bills):
         self.event("pay", attributes={"cents": 5})
         self.send("id,state,cents @a,PART,70 @a,CLOSED,", "--event close", moved=1, refused=1)
 
+    def test_instalment_of_an_older_version(self) -> None:
+        self.event("pay", attributes={"cents": 5})
+        self.define(BILL.replace("from: PART, requires", "from: LATE, requires")
+                    .replace("[OPEN, LATE, PART, WARNED], to: PART", "OPEN, to: PART")
+                    .replace("[PART, WARNED], to", "[LATE, PART, WARNED], to"), 8)
+        self.send("id,state,cents @a,PART,70", refused=1)
+
     def test_instalment_with_an_invalid_amount(self) -> None:
         money = "cents: {type: integer, money: currency}\n  currency: {type: string}"
         self.define(BILL.replace("cents: {type: integer}", money), 8)

@@ -406,26 +406,27 @@ records_a_value(const struct machine *machine, uint32_t way, json_t *values)
 }
 
 /* Reports whether the row can be one of several bookings that lead to its state, as an instalment
- * is. Being in or past that state then does not show that the row was applied. --event tells which
- * event a row means only if it names one that leads there. */
+ * is. Being in or past that state then does not show that the row was applied. */
 static bool
-is_instalment(const struct sending *sending, int32_t state, json_t *values)
+is_instalment(const struct matching *matching, const struct row *row, json_t *attributes)
 {
-    const struct machine *machine = sending->versions.latest;
-    bool has_allowed = false, fits_allowed = false, fits_any = false;
-    for (uint32_t i = 0; i < machine_ways_count(machine); i++) {
-        struct machine_way way = machine_way(machine, i);
-        if (way.to != state) {
-            continue;
-        }
-        bool is_allowed = sending_allows(sending, machine_event_name(machine, way.event));
-        bool fits = records_a_value(machine, i, values) &&
-                    can_reach(machine, way.to, way.from, QO_STATES_MAX);
-        has_allowed = has_allowed || is_allowed;
-        fits_allowed = fits_allowed || (fits && is_allowed);
-        fits_any = fits_any || fits;
+    const struct versions *versions = &matching->sending->versions;
+    const struct machine *machine =
+        versions_own(versions, matching->order) ? versions_of(versions, matching->order) : NULL;
+    if (machine == NULL) {
+        return false;
     }
-    return has_allowed ? fits_allowed : fits_any;
+    int32_t state = lineage_find(versions->latest, LINEAGE_STATE, machine,
+                                 machine_state_name(versions->latest, (uint16_t)row->state));
+    json_t *values = versions_translate(versions, machine, attributes);
+    bool is_found = false;
+    for (uint32_t i = 0; i < machine_ways_count(machine) && !is_found; i++) {
+        struct machine_way way = machine_way(machine, i);
+        is_found = way.to == state && records_a_value(machine, i, values) &&
+                   can_reach(machine, way.to, way.from, QO_STATES_MAX);
+    }
+    json_decref(values);
+    return is_found;
 }
 
 static void
@@ -574,8 +575,8 @@ load_candidates(struct matching *matching, struct row *first)
     matching->rows = matching->rows_end = mem_alloc(count * sizeof *matching->rows);
     for (struct row *row = first; row != NULL; row = row->next) {
         struct record record = rows_record(&matching->sending->rows, row);
-        row->must_apply = record.problem == NULL &&
-                          is_instalment(matching->sending, row->state, record.attributes);
+        row->must_apply = record.problem == NULL && row->state >= 0 &&
+                          is_instalment(matching, row, record.attributes);
         bool is_valid =
             record.problem == NULL &&
             record_convert_money(&record, json_object_get(matching->order, "attributes"));

@@ -34,6 +34,15 @@ events:
   warn:   {from: [OPEN, PART], to: WARNED, accepts: [bank]}
   close:  {from: [PART, WARNED], to: CLOSED}
 """
+DELIVERY = """
+initial: OPEN
+attributes: {goods: {type: counts}, parent: {type: string}}
+states: {OPEN: {}, AWAY: {}, CLOSED: {final: true}}
+events:
+  receive: {from: AWAY, to: OPEN, RULE}
+  leave:   {from: OPEN, to: AWAY}
+  close:   {from: OPEN, to: CLOSED}
+"""
 DATED = "id,state,cents,entered_at "
 CYCLE = DATED + "@a,LATE,,2025-02-01 @a,PART,500,2025-02-09 "
 
@@ -204,6 +213,25 @@ class Send(Bills):
                          attributes={"currency": "EUR"})
         self.event("pay", "b", attributes={"cents": 5})
         self.send("id,state,Amount @b,PART,20.005", "--map Amount*money=cents", refused=1)
+
+    def test_a_refused_instalment_can_be_sent_as_advised(self) -> None:
+        rows = DATED + "@a,PART,100,2025-01-05 @a,PART,50,2025-01-31"
+        self.assertIn("--request-id-column", self.send(rows, moved=1, refused=1))
+        row, words = "id,cents,entered_at,Tx @a,50,2025-01-31,t-2", "--event pay --request-id-column Tx"
+        self.assertIn("--assume-new", self.send(row, words, refused=1))
+        for moved in 1, 0:
+            self.send(row, words + " --assume-new", moved=moved)
+        self.assertEqual(self.paid(), 150)
+
+    def test_values_for_stock_and_effects_are_instalments(self) -> None:
+        cases = {"goods": ("supplies: {ware: goods}", {"mug": 1}),
+                 "parent": ("then: [{order: parent, event: close, optional: true}]", "other")}
+        self.name += "-2"
+        for version, (name, (rule, value)) in enumerate(cases.items(), 1):
+            self.define(DELIVERY.replace("RULE", f"accepts: [{name}], {rule}"), version)
+            self.create(name)
+            row = json.dumps({"id": f"@{name}", "state": "OPEN", name: value}) + "\n"
+            self.assertIn("would be lost", self.send(row, refused=1))
 
     def test_incomplete_instalment(self) -> None:
         self.define(BILL.replace("requires: [cents], accepts: [bank, payer]", "requires: [cents, payer]"), 8)

@@ -291,11 +291,13 @@ class Sharing(Downloading):
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stderr, json.loads(done.stdout)[-1]["overlaps"]
 
-    def refusal(self, *words: object) -> str:
+    def refusal(self, *words: object, after_replay: bool = False) -> str:
         data = self.cluster.directory / "refused"
         done = self.program(harness.SERVER, "restore", "--from", self.backup, "--data", data, "--id=1",
                             "--member=1=127.0.0.1:1", *words)
-        self.assertEqual((done.returncode, list(data.glob("*"))), (11, []))
+        if after_replay:
+            data.rmdir()  # Fails unless the directory is empty.
+        self.assertEqual((done.returncode, data.exists()), (11, False))
         return done.stderr
 
     def swap_node(self, leaving: str, coming: str) -> None:
@@ -316,17 +318,22 @@ class Sharing(Downloading):
         self.backup = shared
         return seq
 
-
-class OlderCopy(Sharing):
-    def test_a_copy_with_an_older_epoch_erases_nothing(self) -> None:
-        self.upload("original-backup", "first")
-        until = self.call("order.get", id="first")["created_at"]
+    def copy_to_staging(self, host: str) -> int:
+        """Backs up an order, which a staging copy then erases. Returns the time of its creation."""
+        self.upload(host, "first")
+        created_at: int = self.call("order.get", id="first")["created_at"]
         self.cluster.kill(1)
         shutil.copytree(self.cluster.data(1), self.cluster.directory / "production")
         self.start()
         self.begin_epoch()
         self.create("test-1")
         self.forget("first")
+        return created_at
+
+
+class OlderCopy(Sharing):
+    def test_a_copy_with_an_older_epoch_erases_nothing(self) -> None:
+        until = self.copy_to_staging("original-backup")
         while_copied = time.time_ns() // 1000
         self.outlast_the_skew()
         self.swap_node("staging", "production")
@@ -340,7 +347,8 @@ class OlderCopy(Sharing):
         self.assertIn(f"--epoch {copy} ", self.refusal("--until", until, "--epoch", real))
         for words in [], ["--skip-report"]:
             self.assertIn(f"belongs to epoch {copy}",
-                          self.refusal("--until", while_copied, "--epoch", real, *words))
+                          self.refusal("--until", while_copied, "--epoch", real, *words,
+                                       after_replay=not words))
         self.assertIn(f"--epoch {real} ", self.refusal("--until", while_copied, "--skip-report"))
         self.restore("--epoch", real)
         self.assertEqual(self.read_report()["erasures"], [])
@@ -349,14 +357,7 @@ class OlderCopy(Sharing):
 
 class SharedBucket(Sharing):
     def test_only_writes_after_the_first_backup_of_the_newer_epoch_need_a_choice(self) -> None:
-        self.upload("production-backup", "first")
-        until = self.call("order.get", id="first")["created_at"]
-        self.cluster.kill(1)
-        shutil.copytree(self.cluster.data(1), self.cluster.directory / "production")
-        self.start()
-        self.begin_epoch()
-        self.create("test-1")
-        self.forget("first")
+        until = self.copy_to_staging("production-backup")
 
         # The old cluster runs on after the new one has started, as in a prepared restore.
         self.swap_node("staging", "production")

@@ -15,8 +15,9 @@
  * to the real one. */
 bool history_check_single(const char *directory, uint64_t start, uint64_t selected,
                           bool reads_later_epochs, char *why_out);
-/* Applies --epoch: hides all later epochs. Fails if the epoch has no full backup, or if the restore
- * `reads_later_epochs`, and cannot tell whether they are copies or successors. */
+/* Applies --epoch: hides all later epochs, and prints those that are its rivals. Fails if the epoch
+ * has no full backup, or if the restore `reads_later_epochs`, and cannot tell whether they are
+ * copies or successors. */
 bool history_select(struct series *series, uint64_t epoch, bool reads_later_epochs, char *why_out);
 /* Reports whether the epoch `later` belongs to a cluster that ran alongside the older `selected`,
  * which may be 0. */

@@ -13,8 +13,8 @@
 
 #include "send/sending.h"
 
-/* Sets the id, `match` and `is_outdated` of `first` and all later rows of its order. `order` is
- * null if it does not exist. `history` lists its events, oldest first. */
+/* Sets the id, `match`, `must_apply` and `is_outdated` of `first` and all later rows of its order.
+ * `order` is null if it does not exist. `history` lists its events, oldest first. */
 void repeats_find(struct sending *sending, struct row *first, json_t *order, json_t *history);
 
 #endif

@@ -163,28 +163,40 @@ rivals_free(struct rivals *rivals)
     *rivals = (struct rivals){0};
 }
 
-void
-rivals_print(const struct rivals *rivals, const char *program)
+static void
+print_rivals_of(struct series *series, uint64_t epoch)
 {
-    char time[MOMENT_TEXT_SIZE];
-    if (rivals->count == 0) {
-        return;
+    struct rivals rivals;
+    rivals_find(series, epoch, &rivals);
+    for (uint32_t i = 0; i < rivals.count; i++) {
+        const struct rival *rival = &rivals.items[i];
+        (void)fprintf(
+            stderr, "    after it began, epoch %" PRIu64 " wrote about %" PRIu64 " more event%s\n",
+            rival->epoch, rival->events, rival->events == 1 ? "" : "s");
     }
+    rivals_free(&rivals);
+}
+
+void
+rivals_print(struct series *series, const char *program)
+{
+    char from[MOMENT_TEXT_SIZE], until[MOMENT_TEXT_SIZE];
+    struct ranges ranges;
     (void)fprintf(stderr,
-                  "%s: two clusters have written to this backup, such as production and a staging "
-                  "copy. A restore needs one of these options:\n",
-                  program);
-    for (uint32_t i = 0; i < rivals->count; i++) {
-        const struct rival *rival = &rivals->items[i];
-        moment_to_text(rival->until, time);
-        (void)fprintf(stderr,
-                      "  --epoch %" PRIu64 "  an older history, which continued until %s, with "
-                      "about %" PRIu64 " event%s after the newer one began\n",
-                      rival->epoch, time, rival->events, rival->events == 1 ? "" : "s");
+                  "%s: two clusters have written to the backup of %s at the same time, such as "
+                  "production and a staging copy. Each restore or recovery began a new epoch:\n",
+                  program, series->cluster_id);
+    ranges_find(series, &ranges);
+    for (uint32_t i = 0; i < ranges.count; i++) {
+        const struct range *range = &ranges.items[i];
+        if (i + 1 == ranges.count || range[1].epoch != range->epoch) {
+            moment_to_text(find_beginning(series, range->epoch), from);
+            moment_to_text(range->last_time, until);
+            (void)fprintf(stderr,
+                          "  epoch %" PRIu64 ": first full backup at %s, last write at %s\n",
+                          range->epoch, from, until);
+            print_rivals_of(series, range->epoch);
+        }
     }
-    moment_to_text(rivals->began, time);
-    (void)fprintf(stderr,
-                  "  --epoch %" PRIu64 "  the newer history, from a restore or a recovery, whose "
-                  "backup began at %s\n",
-                  rivals->epoch, time);
+    ranges_free(&ranges);
 }

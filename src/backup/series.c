@@ -64,25 +64,34 @@ series_drop_state(struct series *series, uint32_t at, const char *why)
 }
 
 void
-series_hide_later_epochs(struct series *series, uint64_t epoch)
+series_hide_epochs(struct series *series, uint64_t first, uint64_t last)
 {
-    while (series->states_count > 0 &&
-           series->states[series->states_count - 1].manifest.epoch > epoch) {
-        manifest_free(&series->states[--series->states_count].manifest);
-    }
-    while (series->segments_count > 0 &&
-           series->segments[series->segments_count - 1].epoch > epoch) {
-        int fd = series->segments[--series->segments_count].fd;
-        if (fd >= 0) {
-            (void)close(fd);
+    uint32_t states = 0, segments = 0, damaged = 0;
+    for (uint32_t i = 0; i < series->states_count; i++) {
+        struct series_state *state = &series->states[i];
+        if (state->manifest.epoch < first || state->manifest.epoch > last) {
+            series->states[states++] = *state;
+        } else {
+            manifest_free(&state->manifest);
         }
     }
-    for (uint32_t i = series->damaged_count; i-- > 0;) {
-        if (series->damaged[i].epoch > epoch) {
-            series->damaged[i] = series->damaged[--series->damaged_count];
+    for (uint32_t i = 0; i < series->segments_count; i++) {
+        const struct series_segment *segment = &series->segments[i];
+        if (segment->epoch < first || segment->epoch > last) {
+            series->segments[segments++] = *segment;
+        } else if (segment->fd >= 0) {
+            (void)close(segment->fd);
         }
     }
-    if (series->epoch > epoch) {
+    for (uint32_t i = 0; i < series->damaged_count; i++) {
+        if (series->damaged[i].epoch < first || series->damaged[i].epoch > last) {
+            series->damaged[damaged++] = series->damaged[i];
+        }
+    }
+    series->states_count = states;
+    series->segments_count = segments;
+    series->damaged_count = damaged;
+    if (series->epoch >= first && series->epoch <= last) {
         series->epoch = series->index = 0;
         series->time = 0;
     }

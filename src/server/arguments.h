@@ -11,6 +11,7 @@
 #include <stdbool.h>
 
 #include "backup/execute.h"
+#include "backup/history.h"
 #include "consensus/consensus.h"
 #include "process/config.h"
 
@@ -30,8 +31,7 @@ struct arguments {
     bool look, drill;              /* recover */
     struct restore_until until;    /* recover, restore */
     bool open, closed, paused;     /* recover, restore; --closed only states the default */
-    uint32_t epoch;                /* restore */
-    const char *successors;        /* restore */
+    struct history_choice history; /* restore */
     const char *digest;            /* restore */
     bool drop_tokens, skip_report; /* restore */
     /* The name of the last flag that gave a setting (config.h) other than --data and

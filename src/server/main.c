@@ -328,8 +328,7 @@ run_restore(int count, char **values)
     restore.drop_tokens = arguments.drop_tokens;
     restore.paused = arguments.paused;
     restore.closed = !arguments.open;
-    restore.epoch = arguments.epoch;
-    restore.successors = arguments.successors;
+    restore.choice = arguments.history;
     bool differs = false;
     restore.digest = arguments.digest;
     restore.differs_out = &differs;
@@ -342,7 +341,7 @@ run_restore(int count, char **values)
         exit_with_reason(FATAL_DIRECTORY, why);
     }
     bool replays = !arguments.skip_report && (restore.closed || arguments.has_until);
-    restore.replayer = replays ? replayer_open(arguments.successors, arguments.epoch) : NULL;
+    restore.replayer = replays ? replayer_open(&arguments.history) : NULL;
     bool is_restored = restore_member(&restore, why);
     replayer_close(restore.replayer);
     if (!is_restored) {

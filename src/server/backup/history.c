@@ -5,124 +5,125 @@
 #include <stdio.h>
 
 #include "backup/rivals.h"
+#include "backup/successor.h"
 
-/* Prints the choices if a restore from `start` reads both `newer` and one of its rivals. */
-static bool
-report_conflict(struct series *series, uint64_t start, uint64_t selected, uint64_t newer)
+void
+history_hide_staging(const struct history_choice *choice, struct series *series)
 {
-    if (history_excludes(series, selected, newer)) {
-        return false;
+    for (uint32_t i = 0; i < choice->staging_count; i++) {
+        series_hide_epochs(series, choice->staging[i], choice->staging[i]);
     }
-    struct rivals rivals;
-    bool is_found = false;
-    rivals_find(series, newer, &rivals);
-    for (uint32_t i = 0; i < rivals.count && !is_found; i++) {
-        uint64_t older = rivals.items[i].epoch;
-        /* The replay checks whether the selected epoch descends from `start`. */
-        bool is_read = newer == selected ? older > start : newer == start || older >= start;
-        is_found = is_read && !history_excludes(series, selected, older);
+}
+
+static void
+open_successors(const struct history_choice *choice, const struct series *series,
+                struct successors *successors)
+{
+    *successors = (struct successors){0};
+    if (choice->successors != NULL) {
+        successors_open(series, 0, choice->successors, successors);
     }
-    if (is_found) {
-        rivals_print(&rivals, "quorderd");
+}
+
+/* A mistyped number would make a copy count as real. */
+static bool
+check_staging_exists(const struct history_choice *choice, const struct series *series,
+                     char *why_out)
+{
+    struct successors successors;
+    bool is_found = true;
+    open_successors(choice, series, &successors);
+    for (uint32_t i = 0; i < choice->staging_count && is_found; i++) {
+        uint32_t epoch = choice->staging[i];
+        is_found = series_next_epoch(series, epoch - 1) == epoch;
+        for (size_t at = 0; at < successors.count; at++) {
+            is_found = is_found || series_next_epoch(&successors.items[at], epoch - 1) == epoch;
+        }
+        if (!is_found) {
+            (void)snprintf(why_out, ARCHIVE_WHY_MAX,
+                           "--staging-epochs: %.400s has no epoch %" PRIu32
+                           "; `quorderctl backup verify` lists its epochs",
+                           series->directory, epoch);
+        }
     }
-    rivals_free(&rivals);
+    successors_close(&successors);
     return is_found;
 }
 
 bool
-history_check_single(const char *directory, uint64_t start, uint64_t selected,
-                     bool reads_later_epochs, char *why_out)
+history_open(const struct history_choice *choice, const char *directory, struct series *series,
+             char *why_out)
 {
-    struct series all; /* history_select() has hidden epochs of the restore's own series. */
-    if (!series_open_with_omitted(directory, &all, why_out)) {
+    if (!series_open_with_omitted(directory, series, why_out) ||
+        !check_staging_exists(choice, series, why_out)) {
         return false;
     }
-    bool is_found = report_conflict(&all, start, selected, start);
-    for (uint64_t later = start; (later = series_next_epoch(&all, later)) != 0;) {
-        if (reads_later_epochs || (selected == 0 && history_excludes(&all, start, later))) {
-            is_found = report_conflict(&all, start, selected, later) || is_found;
-        }
+    history_hide_staging(choice, series);
+    if (choice->epoch == 0) {
+        return true;
     }
-    bool is_unchecked = !reads_later_epochs && history_excludes(&all, start, selected);
-    series_close(&all);
-    if (is_found) {
-        (void)snprintf(why_out, ARCHIVE_WHY_MAX, "nothing was restored: %s",
-                       selected == 0
-                           ? "add the --epoch of the real cluster or, if that is not listed, of "
-                             "the one from which it was restored"
-                           : "this --epoch does not choose between these two. If the real cluster "
-                             "was restored from one of them, use that epoch. Otherwise move the "
-                             "files with the copy's epoch away");
-    } else if (is_unchecked) {
-        (void)snprintf(why_out, ARCHIVE_WHY_MAX,
-                       "nothing was restored: this point belongs to epoch %" PRIu64
-                       ", which ran alongside the --epoch. If it is a copy, move its files away. "
-                       "Otherwise use it as --epoch",
-                       start);
-    }
-    return !is_found && !is_unchecked;
-}
-
-/* Reports whether the epoch ran alongside an earlier or a later one. */
-static bool
-has_conflict(struct series *series, uint64_t epoch)
-{
-    struct rivals earlier;
-    rivals_find(series, epoch, &earlier);
-    bool has_earlier = earlier.count > 0;
-    rivals_free(&earlier);
-    for (uint64_t later = epoch; (later = series_next_epoch(series, later)) != 0;) {
-        if (history_excludes(series, epoch, later)) {
-            return true;
-        }
-    }
-    return has_earlier;
-}
-
-bool
-history_select(struct series *series, uint64_t epoch, bool reads_later_epochs, char *why_out)
-{
-    uint64_t next = series_next_epoch(series, epoch);
-    if (reads_later_epochs && next != 0 && series_next_epoch(series, epoch - 1) == epoch &&
-        !has_conflict(series, epoch)) {
-        (void)snprintf(why_out, ARCHIVE_WHY_MAX,
-                       "epoch %" PRIu64 " began after the last write of epoch %" PRIu64
-                       ", so its erasures may be real. If it continues your cluster, use --until "
-                       "instead of --epoch. If it is a copy, move the files with its number out of "
-                       "%.200s",
-                       next, epoch, series->directory);
-        return false;
-    }
-    for (uint64_t later = next; later != 0; later = series_next_epoch(series, later)) {
-        if (history_excludes(series, epoch, later)) {
-            (void)printf("Ignoring epoch %" PRIu64
-                         " as a copy, with its erasures and revocations.\n",
-                         later);
-        }
-    }
-    series_hide_later_epochs(series, epoch);
+    series_hide_epochs(series, (uint64_t)choice->epoch + 1, UINT64_MAX);
     if (series->states_count > 0 &&
-        series->states[series->states_count - 1].manifest.epoch == epoch) {
+        series->states[series->states_count - 1].manifest.epoch == choice->epoch) {
         return true;
     }
     (void)snprintf(why_out, ARCHIVE_WHY_MAX,
-                   "%.400s has no usable full backup of epoch %" PRIu64
+                   "--epoch: %.400s has no usable full backup of epoch %" PRIu32
                    "; `quorderctl backup verify` lists its epochs",
-                   series->directory, epoch);
+                   series->directory, choice->epoch);
+    return false;
+}
+
+/* Reports whether another epoch ran alongside `epoch`, or alongside any epoch if that is 0. */
+static bool
+has_conflict(struct series *series, uint64_t epoch)
+{
+    bool is_found = false;
+    for (uint64_t newer = 0; !is_found && (newer = series_next_epoch(series, newer)) != 0;) {
+        struct rivals rivals;
+        rivals_find(series, newer, &rivals);
+        for (uint32_t i = 0; i < rivals.count; i++) {
+            is_found = is_found || epoch == 0 || epoch == newer || epoch == rivals.items[i].epoch;
+        }
+        rivals_free(&rivals);
+    }
+    return is_found;
+}
+
+static bool
+ask_for_choice(struct series *series, char *why_out)
+{
+    rivals_print(series, "quorderd");
+    (void)snprintf(
+        why_out, ARCHIVE_WHY_MAX,
+        "nothing was restored. Name the epochs of all staging copies with "
+        "`--staging-epochs EPOCH,...`, to ignore their orders, erasures and revocations. "
+        "If a real cluster ran on after it was replaced, select the history to restore "
+        "with `--epoch EPOCH`, and add `--staging-epochs none` if there is no copy");
     return false;
 }
 
 bool
-history_excludes(struct series *series, uint64_t selected, uint64_t later)
+history_check(const struct history_choice *choice, const char *directory, uint64_t start,
+              bool is_closed, char *why_out)
 {
-    struct rivals rivals = {0};
-    bool is_excluded = false;
-    if (selected != 0 && later > selected) {
-        rivals_find(series, later, &rivals);
+    struct series all; /* Unlike the restore's own series, it has the epochs after --epoch. */
+    if (!series_open_with_omitted(directory, &all, why_out)) {
+        return false;
     }
-    for (uint32_t i = 0; i < rivals.count; i++) {
-        is_excluded = is_excluded || rivals.items[i].epoch == selected;
+    history_hide_staging(choice, &all);
+    bool is_decided = choice->has_staging ? choice->epoch != 0 : choice->epoch == start;
+    bool is_valid =
+        is_decided || !has_conflict(&all, is_closed ? 0 : start) || ask_for_choice(&all, why_out);
+
+    struct successors successors;
+    open_successors(choice, &all, &successors);
+    for (size_t i = 0; i < successors.count && is_valid && !is_decided; i++) {
+        struct series *successor = &successors.items[i];
+        history_hide_staging(choice, successor);
+        is_valid = !has_conflict(successor, 0) || ask_for_choice(successor, why_out);
     }
-    rivals_free(&rivals);
-    return is_excluded;
+    successors_close(&successors);
+    series_close(&all);
+    return is_valid;
 }

@@ -1,6 +1,9 @@
 /*
- * history: makes the operator of a restore choose between the histories of two clusters that have
- * written to one backup (backup/rivals.h).
+ * history: the operator's choice if two clusters have written to one backup (backup/rivals.h).
+ *
+ * No file shows whether an epoch was a staging copy, or a real cluster that ran on after it was
+ * replaced. So the operator names the copies, and a restore treats their files as absent. All other
+ * epochs are real, and their erasures and revocations count.
  *
  * Thread: main. On failure, functions write the reason to `why_out` (ARCHIVE_WHY_MAX bytes).
  */
@@ -9,18 +12,23 @@
 
 #include "backup/series.h"
 
-/* Fails, and prints the choices, if a restore from the epoch `start` reads both sides of a conflict
- * that `selected`, the value of --epoch or 0, does not decide. If it `reads_later_epochs` for its
- * report, these count too, because a staging cluster's erasures and revocations must not be applied
- * to the real one. */
-bool history_check_single(const char *directory, uint64_t start, uint64_t selected,
-                          bool reads_later_epochs, char *why_out);
-/* Applies --epoch: hides all later epochs, and prints those that are its rivals. Fails if the epoch
- * has no full backup, or if the restore `reads_later_epochs`, and cannot tell whether they are
- * copies or successors. */
-bool history_select(struct series *series, uint64_t epoch, bool reads_later_epochs, char *why_out);
-/* Reports whether the epoch `later` belongs to a cluster that ran alongside the older `selected`,
- * which may be 0. */
-bool history_excludes(struct series *series, uint64_t selected, uint64_t later);
+enum { HISTORY_STAGING_MAX = 32 };
+
+struct history_choice {
+    uint32_t epoch;         /* The value of --epoch, or 0. */
+    const char *successors; /* The value of --successor, or NULL. */
+    bool has_staging;       /* --staging-epochs was given, possibly as `none`. */
+    uint32_t staging[HISTORY_STAGING_MAX], staging_count;
+};
+
+void history_hide_staging(const struct history_choice *choice, struct series *series);
+/* Opens a directory with only the epochs that may be restored. Fails if it does not have an epoch
+ * that `choice` names. */
+bool history_open(const struct history_choice *choice, const char *directory,
+                  struct series *series_out, char *why_out);
+/* Fails, and prints the epochs, unless `choice` decides each conflict that affects a restore from
+ * the epoch `start`. If it `is_closed`, all conflicts do, because its report reads all epochs. */
+bool history_check(const struct history_choice *choice, const char *directory, uint64_t start,
+                   bool is_closed, char *why_out);
 
 #endif

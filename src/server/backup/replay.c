@@ -12,7 +12,6 @@
 #include "common/directory.h"
 #include "common/progress.h"
 #include "extract.h"
-#include "history.h"
 #include "lost/ancestry.h"
 #include "lost/losses.h"
 #include "lost/point.h"
@@ -232,17 +231,6 @@ is_related(struct store *restored, struct store *other)
     return own != NULL && its != NULL && own->at == its->at;
 }
 
-/* Only a full backup of the selected epoch shows whether a rival is its ancestor, or a copy. */
-static void
-check_descent(const struct replay *replay, struct store *selected)
-{
-    uint64_t start = store_applied(replay->restored)->epoch;
-    if (history_excludes(replay->series, start, replay->job->epoch) &&
-        ancestry_next(selected, start - 1).epoch != start) {
-        replay->job->is_other_history = true;
-    }
-}
-
 /* Returns true if the full backup cannot be loaded, because this is a dry run, or the restore is
  * going to fail for lack of an omitted one. */
 static bool
@@ -286,9 +274,6 @@ continue_from(struct replay *replay, const struct series_state *state)
         (void)snprintf(replay->why, sizeof replay->why, "cluster %s does not descend from this one",
                        manifest->cluster_id);
         return;
-    }
-    if (is_new_epoch && manifest->epoch == replay->job->epoch) {
-        check_descent(replay, store);
     }
     if (replay->index > 0) { /* An earlier epoch has no gap before its first full backup. */
         report_add_unread(replay->report, replay->time < manifest->at ? replay->time : 0,
@@ -394,8 +379,12 @@ static void
 replay_directories(struct replay *replay, struct series *own)
 {
     struct successors successors = {0};
-    if (replay->job->successors != NULL) {
-        successors_open(own, replay->epoch, replay->job->successors, &successors);
+    const struct history_choice *choice = &replay->job->choice;
+    if (choice->successors != NULL) {
+        successors_open(own, replay->epoch, choice->successors, &successors);
+    }
+    for (size_t i = 0; i <= successors.count; i++) {
+        history_hide_staging(choice, i < successors.count ? &successors.items[i] : own);
     }
     use_series(replay, own);
     continue_restored(replay);
@@ -404,8 +393,7 @@ replay_directories(struct replay *replay, struct series *own)
          (epoch = find_next_epoch(own, &successors, done)) != 0; done = epoch) {
         for (size_t i = 0; i <= successors.count; i++) {
             struct series *series = i < successors.count ? &successors.items[i] : own;
-            if (series_next_epoch(series, done) == epoch &&
-                !history_excludes(series, replay->job->epoch, epoch)) {
+            if (series_next_epoch(series, done) == epoch) {
                 use_series(replay, series);
                 replay_epoch(replay, epoch);
             }
@@ -424,7 +412,7 @@ report_ignored_siblings(struct replay *replay, const struct series *own)
     struct successors all;
     successors_open(own, store_applied(replay->restored)->epoch, NULL, &all);
     for (size_t i = 0; i < all.count; i++) {
-        if (!successors_list_has(replay->job->successors, all.items[i].cluster_id)) {
+        if (!successors_list_has(replay->job->choice.successors, all.items[i].cluster_id)) {
             (void)snprintf(why, sizeof why,
                            "cluster %s in %.400s has a later epoch, but is not in --successor",
                            all.items[i].cluster_id, all.items[i].directory);
@@ -512,24 +500,12 @@ find_series(struct series *own, const struct successors *siblings, uint64_t epoc
     return NULL;
 }
 
-/* Reports whether the epoch ran alongside the restored store, or one of its later ancestors. */
-static bool
-has_later_rival(const struct replay *replay, struct series *series, uint64_t epoch)
-{
-    for (uint64_t later = epoch; (later = ancestry_next(replay->restored, later).epoch) != 0;) {
-        if (history_excludes(series, epoch, later)) {
-            return true;
-        }
-    }
-    return history_excludes(series, epoch, store_applied(replay->restored)->epoch);
-}
-
 /* Visits each earlier epoch that the restored store or a directory knows. Returns false if there is
  * none. */
 static bool
 inherit_epochs(const struct replay *replay, struct series *own, const struct successors *siblings)
 {
-    for (uint64_t done = 0, last_ancestor = 0, epoch;; done = epoch) {
+    for (uint64_t done = 0, epoch;; done = epoch) {
         const struct ancestor ancestor = ancestry_next(replay->restored, done);
         epoch = find_next_epoch(own, siblings, done);
         bool is_ancestor = ancestor.epoch != 0 && (epoch == 0 || ancestor.epoch <= epoch);
@@ -538,14 +514,8 @@ inherit_epochs(const struct replay *replay, struct series *own, const struct suc
             return done != 0;
         }
         struct series *series = find_series(own, siblings, epoch);
-        last_ancestor = is_ancestor ? epoch : last_ancestor;
         if (series == NULL) {
             report_unknown_epoch(replay->report, epoch, "is not in this backup");
-        } else if (history_excludes(series, last_ancestor, epoch)) {
-            continue; /* An earlier restore has chosen the other history. */
-        } else if (!is_ancestor && has_later_rival(replay, series, epoch)) {
-            report_unknown_epoch(replay->report, epoch,
-                                 "ran alongside this cluster, and may be a copy");
         } else if (is_ancestor || series == own) {
             inherit_epoch(replay, series,
                           is_ancestor ? ancestor : (struct ancestor){.epoch = epoch});
@@ -625,10 +595,10 @@ replay_run(struct replay_job *job)
 }
 
 void
-replay_list_omitted(struct series *series, const struct manifest *start, const char *successors,
-                    struct store *store, struct buf *paths)
+replay_list_omitted(struct series *series, const struct manifest *start,
+                    const struct history_choice *choice, struct store *store, struct buf *paths)
 {
-    struct replay_job job = {.successors = successors};
+    struct replay_job job = {.choice = *choice};
     struct replay replay = {.job = &job,
                             .report = report_new(),
                             .restored = store,

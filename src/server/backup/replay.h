@@ -14,6 +14,7 @@
 #include <jansson.h>
 
 #include "backup/series.h"
+#include "history.h"
 #include "store/store.h"
 
 enum { REPLAY_ATTEMPTS_MAX = 4 };
@@ -33,8 +34,7 @@ struct replay_job {
     char start[SERIES_PATH_MAX];
     char scratch[QO_PATH_MAX + 32]; /* A store directory with a copy of the restored state. */
     struct store_options options;   /* Except `directory`. */
-    const char *successors; /* Set before the fork, so that all processes have the string. */
-    uint32_t epoch;         /* The value of --epoch, or 0. */
+    struct history_choice choice; /* Set before the fork, so that all processes have its string. */
     uint64_t cache_bytes;
     bool inherits; /* Also reads the erasures that earlier restores have lost (lost/ancestry.h). */
     uint32_t attempt; /* Counted from 0. */
@@ -42,7 +42,6 @@ struct replay_job {
     struct replay_step steps[REPLAY_ATTEMPTS_MAX];
     /* An omitted full backup that the replay needed, or "". The report is then incomplete. */
     char omitted[SERIES_PATH_MAX];
-    bool is_other_history; /* The restored store is a rival of `epoch`, and not its ancestor. */
 };
 
 /* Exits the process if the backup or the disk makes the store fail. */
@@ -52,6 +51,7 @@ json_t *replay_run(struct replay_job *job);
  * line with each one's path to `paths`. Executes nothing, so it cannot foresee damage. If `store`
  * has the state of `start`, includes the earlier epochs; it may be NULL. */
 void replay_list_omitted(struct series *series, const struct manifest *start,
-                         const char *successors, struct store *store, struct buf *paths);
+                         const struct history_choice *choice, struct store *store,
+                         struct buf *paths);
 
 #endif

@@ -71,15 +71,14 @@ supervise(struct replayer *replayer)
 }
 
 struct replayer *
-replayer_open(const char *successors, uint32_t epoch)
+replayer_open(const struct history_choice *choice)
 {
     struct replayer *replayer =
         mmap(NULL, sizeof *replayer, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (replayer == MAP_FAILED) {
         return NULL;
     }
-    replayer->job.successors = successors;
-    replayer->job.epoch = epoch;
+    replayer->job.choice = *choice;
     (void)fflush(NULL);
     (void)signal(SIGCHLD, SIG_DFL); /* If it were ignored, waitpid() would return no status. */
     pid_t child = sem_init(&replayer->start, 1, 0) == 0 ? fork_dependent() : -1;
@@ -143,10 +142,4 @@ replayer_run(struct replayer *replayer, bool inherits, struct buf *omitted)
     }
     (void)tree_remove(replayer->job.scratch);
     return report;
-}
-
-bool
-replayer_found_other_history(const struct replayer *replayer)
-{
-    return replayer != NULL && replayer->job.is_other_history;
 }

@@ -14,9 +14,8 @@
 
 struct replayer;
 
-/* Must be called while the process has one thread. Returns NULL if it cannot fork. The arguments
- * are the values of --successor and --epoch, or NULL and 0. */
-struct replayer *replayer_open(const char *successors, uint32_t epoch);
+/* Must be called while the process has one thread. Returns NULL if it cannot fork. */
+struct replayer *replayer_open(const struct history_choice *choice);
 /* `replayer` may be NULL. */
 void replayer_close(struct replayer *replayer);
 
@@ -28,7 +27,5 @@ void replayer_prepare(struct replayer *replayer, struct store *store,
 /* Returns the report, or NULL if all attempts have failed. Removes the copy. If the replay needed
  * an omitted full backup, appends a line with its path to `omitted`. */
 json_t *replayer_run(struct replayer *replayer, bool inherits, struct buf *omitted);
-/* Reports whether the replay has found that --epoch rejects the restored history. */
-bool replayer_found_other_history(const struct replayer *replayer);
 
 #endif

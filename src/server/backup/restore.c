@@ -16,7 +16,6 @@
 #include "common/level.h"
 #include "common/moment.h"
 #include "extract.h"
-#include "history.h"
 #include "lost/ancestry.h"
 #include "lost/report.h"
 #include "lost/summary.h"
@@ -97,7 +96,7 @@ predict_omitted(struct restore *restore, struct store *store)
 {
     const struct restore_options *options = restore->options;
     if (restore->is_directory && options->replayer != NULL && !restore->is_probe) {
-        replay_list_omitted(&restore->series, &restore->manifest, options->successors,
+        replay_list_omitted(&restore->series, &restore->manifest, &options->choice,
                             options->closed ? store : NULL, &restore->omitted);
     }
 }
@@ -146,21 +145,6 @@ make_report(struct restore *restore)
     rivals_find(&restore->series, restore->point.epoch, &rivals);
     report_add_rivals(restore->report, &rivals);
     rivals_free(&rivals);
-}
-
-static bool
-check_descent(struct restore *restore)
-{
-    if (!replayer_found_other_history(restore->options->replayer)) {
-        return true;
-    }
-    (void)snprintf(restore->why, RESTORE_WHY_MAX,
-                   "nothing was restored: this point belongs to epoch %" PRIu32
-                   ", from which the --epoch does not descend. If it is a copy, move its files "
-                   "away. If it was real, use it as --epoch, and repeat the other epoch's erasures "
-                   "and revocations by hand",
-                   restore->point.epoch);
-    return false;
 }
 
 static bool
@@ -334,12 +318,6 @@ complete_identity(struct restore *restore)
 /* -- The backup -------------------------------------------------------------------------------- */
 
 static bool
-reads_later_epochs(const struct restore_options *options)
-{
-    return options->closed && options->replayer != NULL;
-}
-
-static bool
 open_backup(struct restore *restore)
 {
     char directory[QO_PATH_MAX + 1];
@@ -351,14 +329,10 @@ open_backup(struct restore *restore)
     }
     if (stat(options->from, &found) == 0 && S_ISDIR(found.st_mode)) {
         if (!sealed_locate(options->from, directory, restore->why) ||
-            !series_open_with_omitted(directory, &restore->series, restore->why)) {
+            !history_open(&options->choice, directory, &restore->series, restore->why)) {
             return false;
         }
         restore->is_directory = true;
-        if (options->epoch != 0 && !history_select(&restore->series, options->epoch,
-                                                   reads_later_epochs(options), restore->why)) {
-            return false;
-        }
         if (restore->until.seq == 0 && restore->until.time == 0 && restore->until.index == 0) {
             restore->until.index = together_read(options->from, &options->identity);
             restore->continues = restore->until.index > 0;
@@ -518,7 +492,7 @@ restore_into(struct restore *restore)
     }
     if (restored) {
         make_report(restore);
-        restored = restore->omitted.size == 0 && check_descent(restore) && create_node(restore);
+        restored = restore->omitted.size == 0 && create_node(restore);
     }
     if (!restored) {
         consensus_cancel_restore(directory);
@@ -576,17 +550,17 @@ select_writer(struct restore *restore)
 static bool
 check_history(struct restore *restore)
 {
-    const struct restore_options *options = restore->options;
+    const struct history_choice *choice = &restore->options->choice;
+    bool is_closed = restore->options->closed;
+    uint64_t start = restore->manifest.epoch;
     if (!restore->is_directory) {
-        return (options->successors == NULL && options->epoch == 0) ||
-               fail_restore(restore, "--successor and --epoch need a directory as --from");
+        return (choice->successors == NULL && choice->epoch == 0 && !choice->has_staging) ||
+               fail_restore(restore,
+                            "--successor, --epoch and --staging-epochs need a directory as --from");
     }
-    if (!history_check_single(restore->series.directory, restore->manifest.epoch, options->epoch,
-                              reads_later_epochs(options), restore->why)) {
-        return false;
-    }
-    return !options->closed || successors_check_choice(&restore->series, restore->manifest.epoch,
-                                                       options->successors, restore->why);
+    return history_check(choice, restore->series.directory, start, is_closed, restore->why) &&
+           (!is_closed ||
+            successors_check_choice(&restore->series, start, choice->successors, restore->why));
 }
 
 static bool
@@ -603,7 +577,6 @@ try_full_backups(struct restore *restore)
         }
         bool has_begun = restore->store[0] != '\0'; /* The node directory was usable. */
         if (!restore->is_directory || !has_begun || restore->omitted.size > 0 ||
-            replayer_found_other_history(restore->options->replayer) ||
             !selection_retry(&restore->selection, &restore->point)) {
             return false;
         }

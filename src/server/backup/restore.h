@@ -6,18 +6,18 @@
 
 #include "consensus/consensus.h"
 #include "execute.h"
+#include "history.h"
 
 struct restore_options {
     const char *from; /* An archive (backup/archive.h), or a directory (backup/series.h). */
     struct restore_until until;
-    uint32_t epoch;            /* The value of --epoch, or 0. */
+    struct history_choice choice;
     bool drop_tokens;          /* Removes the tokens of all principals. */
     bool paused;               /* Pauses all timeouts. */
     bool closed;               /* See store/closure.h. */
     struct replayer *replayer; /* Finds the later changes; may be NULL. */
     uint64_t memory_bytes;     /* As the setting of a node; 0 selects its default. */
     const char *directory;     /* The new node directory. */
-    const char *successors;    /* The value of --successor, or NULL. */
     const char *digest;        /* The value of --digest, or NULL. */
     bool *differs_out;         /* Set if the restored state has another digest than `digest`. */
     /* The identity of the new member, as consensus_init_directory() expects it. If its `cluster_id`

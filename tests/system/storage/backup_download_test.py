@@ -291,14 +291,19 @@ class Sharing(Downloading):
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stderr, json.loads(done.stdout)[-1]["overlaps"]
 
-    def refusal(self, *words: object, after_replay: bool = False) -> str:
+    def refusal(self, *words: object) -> str:
         data = self.cluster.directory / "refused"
         done = self.program(harness.SERVER, "restore", "--from", self.backup, "--data", data, "--id=1",
                             "--member=1=127.0.0.1:1", *words)
-        if after_replay:
-            data.rmdir()  # Fails unless the directory is empty.
         self.assertEqual((done.returncode, data.exists()), (11, False))
         return done.stderr
+
+    def epochs(self) -> list[int]:
+        return sorted({int(path.name.split(".")[1]) for path in self.backup.glob("*.log")})
+
+    def erased_by(self, *words: object) -> list[str]:
+        self.restore(*words)
+        return [item["id"] for item in self.read_report()["erasures"]]
 
     def swap_node(self, leaving: str, coming: str) -> None:
         self.cluster.kill(1)
@@ -342,17 +347,14 @@ class OlderCopy(Sharing):
         self.swap_node("production", "staging")
         self.outlast_the_skew()
         self.upload("staging-backup", "test-2")
-        self.download()
-        copy, real = re.findall(r"--epoch (\d+)", self.verify()[0])
-        self.assertIn(f"--epoch {copy} ", self.refusal("--until", until, "--epoch", real))
-        for words in [], ["--skip-report"]:
-            self.assertIn(f"belongs to epoch {copy}",
-                          self.refusal("--until", while_copied, "--epoch", real, *words,
-                                       after_replay=not words))
-        self.assertIn(f"--epoch {real} ", self.refusal("--until", while_copied, "--skip-report"))
-        self.restore("--epoch", real)
-        self.assertEqual(self.read_report()["erasures"], [])
-        self.assertIn(f"epoch {copy} ran alongside", str(self.read_report()["unknown_earlier"]))
+        _, copy, real = self.epochs()
+        for words in [], ["--until", until], ["--open", "--until", while_copied, "--epoch", real]:
+            self.assertRegex(self.refusal(*words), f"epoch {real}: .*\n.*epoch {copy} wrote")
+        for words in [], ["--until", until], ["--until", while_copied]:
+            self.assertEqual(self.erased_by(f"--staging-epochs={copy}", *words), [])
+        # If that cluster was real, so was its erasure.
+        for words in [], ["--until", until]:
+            self.assertEqual(self.erased_by("--staging-epochs=none", "--epoch", real, *words), ["first"])
 
 
 class SharedBucket(Sharing):
@@ -369,28 +371,30 @@ class SharedBucket(Sharing):
         self.download()
         self.assertEqual(self.verify()[1], [])
         self.assertIn("'overlaps': []", str(self.restore_copy(self.sealed, "--until", until)))
-        oldest = min(int(path.name.split(".")[1]) for path in self.backup.glob("*.log"))
-        self.assertIn("its erasures may be real", self.refusal("--epoch", str(oldest)))
+        older, newer = self.epochs()
+        self.assertEqual(self.erased_by("--staging-epochs", newer), [])
 
         self.swap_node("staging", "production")
         self.outlast_the_skew()
         seq = self.upload("production-backup", "real-1", "real-2", "real-3")
         self.download()
         warning, (overlap,) = self.verify()
-        self.assertEqual(overlap["events"], 3)
-        older, newer = re.findall(r"--epoch (\d+)", warning)
-        self.assertEqual(int(older), overlap["epoch"])
+        self.assertEqual((overlap["epoch"], overlap["events"]), (older, 3))
+        choices = f"epoch {older}: .*\n  epoch {newer}: .*\n.*epoch {older} wrote about 3 more events"
+        self.assertRegex(warning, choices)
         # A rewind restores the older epoch, but its report would read the newer one too.
-        for words in [], ["--open"], ["--until", until]:
-            self.assertRegex(self.refusal(*words), f"--epoch {older} .*about 3 events.*\n  --epoch {newer} ")
-        self.assertIn("no usable full backup of epoch 7", self.refusal("--epoch=7"))
+        for words in [], ["--open"], ["--until", until], ["--staging-epochs=none"]:
+            self.assertRegex(self.refusal(*words), choices)
+        self.assertIn("no usable full backup of epoch 7", self.refusal("--epoch=7", "--open"))
+        self.assertIn("has no epoch 7", self.refusal("--staging-epochs=7", "--epoch", older))
 
-        self.check("--epoch", newer)
-        self.restore("--epoch", newer)
+        both_real = "--staging-epochs=none", "--epoch"
+        self.check(*both_real, newer)
+        self.restore(*both_real, newer)
         self.assertRegex(self.open().stdout, r"(?s)Two clusters.*Lost events.*: about 3\.")
-        for epoch, erased in (newer, ["first"]), (older, []):
-            self.restore("--until", until, "--epoch", epoch)
-            self.assertEqual([item["id"] for item in self.read_report()["erasures"]], erased)
+        for words in [newer, "--until", until], [older, "--until", until], [older]:
+            self.assertEqual(self.erased_by(*both_real, *words), ["first"])
+        self.assertEqual(self.erased_by("--staging-epochs", newer, "--until", until), [])
 
         # If the old cluster's time was only ahead, its files are older than the new backup.
         segments = {path: path.stat().st_mtime for path in self.partial.glob("*/*.log")}
@@ -400,16 +404,15 @@ class SharedBucket(Sharing):
         for path, modified in segments.items():
             os.utime(path, (0, modified))
 
-        self.check("--epoch", older)
-        self.assertRegex(str(self.restore_copy(self.sealed, "--epoch", older)[1]),
+        self.check(*both_real, older)
+        self.check("--staging-epochs", newer)
+        self.assertRegex(str(self.restore_copy(self.sealed, "--staging-epochs", newer)[1]),
                          f"up to event {seq} .*'unread': \\[\\]")
 
-        # The next restore inherits nothing from the history that was not chosen.
-        self.assertIn(f"Ignoring epoch {newer} ", self.restore("--epoch", older))
+        # While the copy's files exist, the next restore needs the option too.
+        self.restore("--staging-epochs", newer)
         self.open("--accept-loss")
         self.upload("restored-backup", "real-4")
-        latest = max(int(path.name.split(".")[1]) for path in self.backup.glob("*.log"))
-        for moment in until, during_staging:
-            self.assertIn(f"--epoch {older} ", self.refusal("--until", moment, f"--epoch={latest}"))
-        self.restore()
-        self.assertEqual(self.read_report()["erasures"], [])
+        self.assertRegex(self.refusal(), choices)
+        for words in [], ["--until", until], ["--until", during_staging]:
+            self.assertEqual(self.erased_by("--staging-epochs", newer, *words), [])

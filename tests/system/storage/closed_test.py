@@ -59,7 +59,10 @@ class WithoutSecret(Restoring):
                               (("recover", "--open", "--closed"), "--open excludes --closed"),
                               ((*restore, "--member=2=127.0.0.1:2"), "quorderd join"),
                               ((*restore, "--open", "--successor=none"), "without --open"),
-                              (("recover", "--epoch=1"), "--epoch is for"), (("--open",), "are for")):
+                              ((*restore, "--epoch=1"), "--staging-epochs none"),
+                              ((*restore, "--staging-epochs=1,"), "is not a whole number"),
+                              ((*restore, "--staging-epochs=1" + ",1" * 32), "too many"),
+                              (("recover", "--epoch=1"), "are for"), (("--open",), "are for")):
             done = harness.run([harness.SERVER, *words, "--data=none"], capture_output=True, text=True)
             self.assertEqual(done.returncode, 2, words)
             self.assertIn(advice, done.stderr)

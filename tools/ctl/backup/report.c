@@ -28,7 +28,9 @@ report_rivals(struct series *series, uint64_t epoch)
     struct rivals rivals;
     json_t *list = json_array();
     rivals_find(series, epoch, &rivals);
-    rivals_print(&rivals, "quorderctl");
+    if (rivals.count > 0) {
+        rivals_print(series, "quorderctl");
+    }
     for (uint32_t i = 0; i < rivals.count; i++) {
         const struct rival *rival = &rivals.items[i];
         json_add(list, json_pack("{s:I, s:I, s:I, s:I}", "epoch", (json_int_t)rival->epoch, "from",

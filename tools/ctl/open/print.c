@@ -125,7 +125,7 @@ warn_of_overlaps(const json_t *report)
     }
     print_list(stdout,
                "Two clusters have written to the backup, and the restore has lost the later writes "
-               "of an older epoch:",
+               "of an older epoch, including any erasures and revocations:",
                lines, LINES_MAX);
     json_decref(lines);
     return events;

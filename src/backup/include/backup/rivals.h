@@ -34,7 +34,7 @@ struct rivals {
 void rivals_find(struct series *series, uint64_t epoch, struct rivals *rivals_out);
 void rivals_free(struct rivals *rivals);
 
-/* Prints the values of `restore --epoch` to standard error, if there are rivals. */
-void rivals_print(const struct rivals *rivals, const char *program);
+/* Prints all epochs and their rivals to standard error. */
+void rivals_print(struct series *series, const char *program);
 
 #endif

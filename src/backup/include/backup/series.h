@@ -93,8 +93,8 @@ void series_path(const struct series *series, const char *name, char out[SERIES_
 
 /* Moves `states[at]` to `damaged`. */
 void series_drop_state(struct series *series, uint32_t at, const char *why);
-/* Removes the files of all epochs after `epoch` from the lists. They stay on the disk. */
-void series_hide_later_epochs(struct series *series, uint64_t epoch);
+/* Removes the files of the epochs from `first` to `last` from the lists. They stay on the disk. */
+void series_hide_epochs(struct series *series, uint64_t first, uint64_t last);
 /* Reads every byte of `states[at]`. If it is damaged, drops it and returns false. */
 bool series_check_state(struct series *series, uint32_t at);
 /* Reads `segments[at]`, and sets its `contents`. Returns false if it is damaged. */

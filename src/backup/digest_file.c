@@ -82,3 +82,44 @@ digest_file_read(const struct series *series, uint64_t epoch, uint64_t index, st
         (void)fclose(file);
     }
 }
+
+/* Returns the problem, or NULL. */
+static const char *
+find_damage(const char *path)
+{
+    uint8_t bytes[RECORD_SIZE];
+    struct digest_record record;
+    FILE *file = fopen(path, "rbe");
+    if (file == NULL) {
+        return errno == ENOENT ? NULL : strerror(errno);
+    }
+    bool is_intact = true;
+    while (is_intact && fread(bytes, sizeof bytes, 1, file) == 1) {
+        is_intact = decode_record(bytes, &record);
+    }
+    const char *problem = !is_intact          ? "wrong checksum"
+                          : ferror(file) != 0 ? strerror(errno)
+                                              : NULL;
+    (void)fclose(file);
+    return problem;
+}
+
+bool
+digest_file_verify(const struct series *series, char *why_out)
+{
+    for (uint32_t i = 0; i < series->segments_count; i++) {
+        const struct series_segment *segment = &series->segments[i];
+        char path[SERIES_PATH_MAX];
+        digest_file_path(series->directory, segment->cluster_id, segment->epoch, segment->first,
+                         path);
+        const char *problem = find_damage(path);
+        if (problem != NULL) {
+            (void)snprintf(why_out, ARCHIVE_WHY_MAX,
+                           "%.400s is damaged (%s), so a restore cannot check some events; replace "
+                           "it with an intact copy, or delete all its copies",
+                           path, problem);
+            return false;
+        }
+    }
+    return true;
+}

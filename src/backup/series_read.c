@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "apply/entry.h"
+#include "backup/digest_file.h"
 #include "backup/series.h"
 #include "common/assert.h"
 
@@ -258,5 +259,6 @@ series_verify(struct series *series, char *why_out)
     }
     const struct manifest *newest = &series->states[series->states_count - 1].manifest;
     return series_walk(series, newest->epoch, newest->index + 1, ignore_entry, NULL, why_out) &&
-           series_check_epoch(series, newest->epoch, 0, why_out);
+           series_check_epoch(series, newest->epoch, 0, why_out) &&
+           digest_file_verify(series, why_out);
 }

@@ -67,14 +67,15 @@ class Store(level_5.Store):
 
 
 def check_pruning(store, followed):
-    """Adds two full backups to the release's directory. Without --keep, only these two must remain."""
+    """Adds two full backups to the release's directory. Only these two must remain."""
     nodes, oldest = store.nodes, next(followed.glob("*.tar"))
     nodes.start()
     with kit.Wire(nodes.addresses[0], caller="admin") as admin:
         for _ in range(2):
             admin.call("order.transition", id="filler", event="note")
             ctl(nodes, "backup", "create", followed)
-    with subprocess.Popen([store.build.ctl, "-e", nodes.addresses[0], "backup", "follow", followed],
+    with subprocess.Popen([store.build.ctl, "-e", nodes.addresses[0], "backup", "follow", followed,
+                           "--keep", "2"],
                           env=dict(nodes.environment, QUORDER_TOKEN=kit.token("admin")),
                           stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as follower:
         try:

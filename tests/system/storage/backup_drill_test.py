@@ -204,6 +204,36 @@ class Results(DrillTest):
         os.truncate(segment, 10)
         self.assert_fails(self.backups, "damaged", segment.name)
 
+    def test_damaged_digests(self) -> None:
+        with self.follow():
+            self.write()
+            harness.eventually(lambda: any(map(os.path.getsize, self.backups.glob("*.digests"))),
+                               what="a digest")
+            self.await_backup()
+        digests = min(self.backups.glob("*.digests"))
+        intact = digests.read_bytes()
+        digests.write_bytes(intact[:20] + bytes([intact[20] ^ 1]) + intact[21:])
+        self.assert_fails(self.backups, "damaged", digests.name)
+        self.assertIn(digests.name, self.ctl("backup", "verify", self.backups, status=1).stderr)
+        digests.write_bytes(intact + intact[:20])  # A crash has cut the last record.
+        self.ctl("backup", "verify", self.backups)
+        digests.unlink()
+        self.drill(self.backups)
+
+    def test_an_older_gap_is_a_warning(self) -> None:
+        for _ in range(3):
+            self.write()
+            self.copy()
+        missing = max(self.backups.glob("*-*.log"))
+        self.write()
+        self.ctl("backup", "create", self.backups)
+        self.catch_up()
+        self.assertEqual(self.ctl("backup", "verify", self.backups).stderr, "")
+        missing.unlink()
+        (warning,) = self.drill(self.backups)["warnings"]
+        self.assertIn("no moment between", warning)
+        self.assertIn(warning, self.ctl("backup", "verify", self.backups).stderr)
+
     def test_a_live_directory_is_pruned_during_the_drill(self) -> None:
         with self.follow("--keep", "14d"):
             self.await_backup()

@@ -12,7 +12,7 @@ class KeepTest(BackupTest):
     def setUp(self) -> None:
         super().setUp()
         self.record = self.backups / "keep.txt"
-        self.assertNotIn("warning", self.prune("--keep", "14d", leaves=1))
+        self.assertRegex(self.prune(leaves=1), r"^[^\n]* with --keep 14d, the default\.\n(?!.*warning)")
 
     def add_full_backups(self, count: int) -> None:
         for _ in range(count):
@@ -75,22 +75,12 @@ class Unrecorded(KeepTest):
         super().setUp()
         self.record.unlink()
 
-    def test_three_full_backups_get_the_default(self) -> None:
-        self.add_full_backups(2)
-        self.assertIn("--keep 2, the default", self.prune(leaves=2))
-        self.assertEqual(self.record.read_text(), "2\n")
+    def test_one_full_backup_gets_the_default(self) -> None:
+        self.assertIn("--keep 14d, the default", self.prune(leaves=1))
+        self.assertEqual(self.record.read_text(), "14d\n")
 
-    def test_four_full_backups_stay_also_after_a_restore(self) -> None:
-        self.add_full_backups(3)
-        self.assertIn("restart with --keep", self.prune(leaves=4))
-        self.start_restored(self.backups)
-        self.assertIn("restart with --keep", self.prune(leaves=5))
+    def test_several_full_backups_stay(self) -> None:
+        self.add_full_backups(1)
+        self.assertIn("restart with --keep", self.prune(leaves=2))
         self.assertFalse(self.record.exists())
-        self.add_full_backups(1)
-        self.prune("--keep", "1", leaves=5)
-
-    def test_epochs_are_counted_separately(self) -> None:
-        self.add_full_backups(1)
-        self.start_restored(self.backups)
-        self.add_full_backups(3)
-        self.prune(leaves=4)
+        self.prune("--keep", "1", leaves=1)

@@ -133,12 +133,21 @@ class Options(Starting):
         self.assertIn("exceeds --keep 3d;", self.rejection("--keep", "3d", "--full-every", "4d"))
         self.assertIn("exceeds --keep 2d, as recorded", self.rejection("--full-every", "49h"))
         self.assertEqual((self.backups / "keep.txt").read_text(), "2d\n")
+        self.assertIn("using --full-every 48h, as recorded", self.rejection("--keep", "1d"))
+
+    def test_a_damaged_record_gives_the_default_period(self):
+        self.start("--full-every", "3d")
+        record = self.backups / "full-every.txt"
+        for damaged in "3", "8d\n":
+            record.write_text(damaged)
+            self.assertIn(record.name, self.start())
+            self.assertEqual(record.read_text(), "1d\n")
 
     def test_the_printed_lifecycle(self):
         for keep, period, days in ("14d", "3d", 18), ("14d", "7d", 22), ("14d", "36h", 17), ("1", "7d", 15):
             messages = self.start("--keep", keep, "--full-every", period, "--copy=true")
             self.assertIn(f"for {days} days", messages)
-        self.assertIn("for 16 days", self.start("--keep", "14d", "--copy=true"))
+        self.assertIn("for 16 days", self.start("--keep", "14d", "--full-every", "1d", "--copy=true"))
         self.assertNotIn("bucket", self.start())
 
 
@@ -161,7 +170,7 @@ class FullBackups(Shifted):
                    what="the full backup")
         self.assertEqual(len(self.full_backups()), count)
 
-    def test_the_period_survives_a_restart_only_as_an_option(self):
+    def test_the_period_survives_a_restart(self):
         with self.follow("--keep", "9", "--full-every", "3d", program=self.program):
             self.assert_full_backups_after(0, 1)
             self.assert_full_backups_after(71 * HOUR, 1)
@@ -172,6 +181,10 @@ class FullBackups(Shifted):
         self.let_pass(61)
         self.assertEqual(self.cluster.metric(1, PERIOD), 0)
         with self.follow(program=self.program):
+            self.assert_full_backups_after(0, 2)
+            eventually(lambda: self.cluster.metric(1, PERIOD) == 7 * DAY, what="the report")
+        self.let_pass(61)
+        with self.follow("--full-every", "1d", program=self.program):
             self.assert_full_backups_after(0, 3)
             eventually(lambda: self.cluster.metric(1, PERIOD) == DAY, what="the report")
 

@@ -456,6 +456,7 @@ verify_log(const char *directory, json_t *rows, bool has_damaged_archive)
     }
     if (opened && json_array_size(rows) > 0) {
         backup_report_add(json_array_get(rows, json_array_size(rows) - 1), &series);
+        json_decref(backup_report_gaps(&series));
     }
     series_close(&series);
     return is_valid;

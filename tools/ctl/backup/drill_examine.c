@@ -5,6 +5,7 @@
 
 #include "backup/drill.h"
 #include "backup/ranges.h"
+#include "backup/report.h"
 #include "backup/tip.h"
 #include "common/moment.h"
 
@@ -222,6 +223,10 @@ drill_examine(struct drill *drill, bool is_last)
         return drill_fail(drill, DRILL_DAMAGED, "%s", why);
     }
     bool is_ready = examine_series(drill, &series, is_last);
+    if (is_ready) {
+        json_decref(drill->warnings); /* Those of an earlier attempt. */
+        drill->warnings = backup_report_gaps(&series);
+    }
     series_close(&series);
     return is_ready;
 }

@@ -56,7 +56,7 @@ keep_open(struct keep *keep, struct ctl *ctl)
 bool
 keep_choose_policy(struct keep *keep)
 {
-    if (!policy_choose(&keep->policy, keep->ctl->keep, keep->period_us, &keep->scrub)) {
+    if (!policy_choose(&keep->policy, keep->ctl, &keep->period_us, &keep->scrub)) {
         return false;
     }
     if (copy_is_enabled(keep->ctl->copy)) {

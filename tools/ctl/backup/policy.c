@@ -11,13 +11,13 @@
 #include "common/limits.h"
 #include "tools/options.h"
 
-#define RECORD_FILE "keep.txt"
-#define DEFAULT_VALUE "2"
+#define KEEP_FILE "keep.txt"
+#define KEEP_DEFAULT "14d"
+#define PERIOD_FILE "full-every.txt"
+#define PERIOD_DEFAULT "1d"
 #define DAY_MS UINT64_C(86400000)
 
 enum {
-    /* The default leaves two full backups, and a third until it has been checked. */
-    DEFAULT_STATES_MAX = 3,
     STATES_MAX = 10000,
     /* How long an ended epoch stays if --keep is a number. */
     ENDED_EPOCH_DAYS = 14,
@@ -45,19 +45,23 @@ parse_limit(const char *what, const char *value, struct scrub *scrub)
     return is_valid;
 }
 
-bool
-policy_parse_period(const char *value, int64_t *period_us_out)
+static bool
+parse_period(const char *what, const char *value, int64_t *period_us_out)
 {
-    uint64_t ms = QO_FULL_PERIOD_MS_DEFAULT;
-    if (value != NULL &&
-        (!duration_to_ms(value, QO_FULL_PERIOD_MS_MAX, &ms) || ms < QO_FULL_PERIOD_MS_DEFAULT)) {
-        fprintf(stderr,
-                "--full-every must be a duration from 1d to 7d, such as 36h or 3d, not '%s'.\n",
+    uint64_t ms;
+    if (!duration_to_ms(value, QO_FULL_PERIOD_MS_MAX, &ms) || ms < QO_FULL_PERIOD_MS_DEFAULT) {
+        fprintf(stderr, "%s must be a duration from 1d to 7d, such as 36h or 3d, not '%s'.\n", what,
                 value);
         return false;
     }
     *period_us_out = (int64_t)ms * 1000;
     return true;
+}
+
+bool
+policy_parse_period(const char *value, int64_t *period_us_out)
+{
+    return parse_period("--full-every", value != NULL ? value : PERIOD_DEFAULT, period_us_out);
 }
 
 /* The default period fits every window, so that --keep can be shorter than a day. */
@@ -69,9 +73,9 @@ fits_window(const struct scrub *scrub, int64_t full_period_us)
 }
 
 static void
-make_record_path(const char *directory, char out[SERIES_PATH_MAX])
+make_record_path(const char *directory, const char *file, char out[SERIES_PATH_MAX])
 {
-    (void)snprintf(out, SERIES_PATH_MAX, "%s/" RECORD_FILE, directory);
+    (void)snprintf(out, SERIES_PATH_MAX, "%s/%s", directory, file);
 }
 
 /* Returns 0 or an errno. */
@@ -105,7 +109,7 @@ static bool
 is_recorded(const char *directory, const char *value)
 {
     char path[SERIES_PATH_MAX], recorded[POLICY_VALUE_SIZE] = "";
-    make_record_path(directory, path);
+    make_record_path(directory, KEEP_FILE, path);
     return read_policy_record(path, recorded) == 0 && strcmp(recorded, value) == 0;
 }
 
@@ -125,38 +129,58 @@ policy_parse(const char *value, struct scrub *scrub)
     return true;
 }
 
-/* Reports whether the default could have left these full backups. Ended epochs count too, because
- * the current one is almost empty after a restore, whatever the value was. */
+/* Reports whether the directory is new. If it has several full backups but no record, they were
+ * kept under an unknown value, which may be longer or shorter than the default. */
 static bool
-fits_default(const char *directory)
+is_new_directory(const char *directory)
 {
     struct series series;
     char ignored[ARCHIVE_WHY_MAX]; /* The scrub reports it. */
-    if (!series_open_with_omitted(directory, &series, ignored)) {
-        return false;
-    }
-    const struct series_state *states = series.states;
-    bool fits = true;
-    for (uint32_t i = DEFAULT_STATES_MAX; i < series.states_count && fits; i++) {
-        fits = states[i].manifest.epoch != states[i - DEFAULT_STATES_MAX].manifest.epoch;
-    }
+    bool is_new = series_open_with_omitted(directory, &series, ignored) && series.states_count <= 1;
     series_close(&series);
-    return fits;
+    return is_new;
 }
 
 static void
-print_choice(const struct policy *policy, const char *source, const struct scrub *scrub)
+print_read_error(const char *path, int error)
 {
-    const char *value = policy->value;
+    fprintf(stderr, "quorderctl: cannot read %s: %s.\n", path,
+            error == EBADMSG ? "it must have one line, such as 7d" : strerror(error));
+}
+
+/* A damaged record gives the default period, which is the safest. */
+static void
+choose_period(struct policy_option *period, const char *given, const char *directory,
+              int64_t *period_us_in_out)
+{
+    char path[SERIES_PATH_MAX];
+    make_record_path(directory, PERIOD_FILE, path);
+    int error = read_policy_record(path, period->recorded);
+    period->value = given != NULL ? given : PERIOD_DEFAULT;
+    if (given == NULL && error == 0 && parse_period(path, period->recorded, period_us_in_out)) {
+        period->value = period->recorded;
+        fprintf(stderr, "quorderctl: using --full-every %s, as recorded in " PERIOD_FILE ".\n",
+                period->value);
+    } else if (given == NULL && error != 0 && error != ENOENT) {
+        print_read_error(path, error);
+    }
+    period->needs_record =
+        strcmp(period->value, error == ENOENT ? PERIOD_DEFAULT : period->recorded) != 0;
+}
+
+static void
+print_choice(const struct policy_option *keep, const char *source, const struct scrub *scrub)
+{
+    const char *value = keep->value;
     if (is_in_minutes(value)) {
         fprintf(stderr,
                 "quorderctl: warning: --keep %s is in minutes, not months. For months, use days, "
                 "such as 90d. To silence this warning, write %llds.\n",
                 value, (long long)(scrub->period_us / 1000000));
     }
-    if (policy->needs_record && policy->recorded[0] != '\0') {
+    if (keep->needs_record && keep->recorded[0] != '\0') {
         fprintf(stderr, "quorderctl: pruning %s with --keep %s; it was --keep %s.\n",
-                scrub->directory, value, policy->recorded);
+                scrub->directory, value, keep->recorded);
     } else {
         fprintf(stderr, "quorderctl: pruning %s with --keep %s%s.\n", scrub->directory, value,
                 source);
@@ -164,38 +188,40 @@ print_choice(const struct policy *policy, const char *source, const struct scrub
 }
 
 bool
-policy_choose(struct policy *policy, const char *given, int64_t full_period_us, struct scrub *scrub)
+policy_choose(struct policy *policy, const struct ctl *ctl, int64_t *period_us_in_out,
+              struct scrub *scrub)
 {
     char path[SERIES_PATH_MAX];
-    const char *value = given, *source = "";
+    struct policy_option *keep = &policy->keep;
+    const char *value = ctl->keep, *source = "";
     *policy = (struct policy){0};
-    make_record_path(scrub->directory, path);
-    int error = read_policy_record(path, policy->recorded);
-    if (given == NULL && error == 0) {
-        value = policy->recorded;
-        source = ", as recorded in " RECORD_FILE;
-    } else if (given == NULL && error == ENOENT) {
-        value = fits_default(scrub->directory) ? DEFAULT_VALUE : NULL;
+    choose_period(&policy->period, ctl->full_every, scrub->directory, period_us_in_out);
+    make_record_path(scrub->directory, KEEP_FILE, path);
+    int error = read_policy_record(path, keep->recorded);
+    if (value == NULL && error == 0) {
+        value = keep->recorded;
+        source = ", as recorded in " KEEP_FILE;
+    } else if (value == NULL && error == ENOENT) {
+        value = is_new_directory(scrub->directory) ? KEEP_DEFAULT : NULL;
         source = ", the default";
-    } else if (given == NULL) {
-        fprintf(stderr, "quorderctl: cannot read %s: %s.\n", path,
-                error == EBADMSG ? "it must have one line, such as 14d" : strerror(error));
+    } else if (value == NULL) {
+        print_read_error(path, error);
     }
     scrub->keeps_all = value == NULL || !parse_limit(path, value, scrub);
     if (scrub->keeps_all) {
         policy_warn_of_suspension(scrub->directory);
         return true;
     }
-    if (!fits_window(scrub, full_period_us)) {
+    if (!fits_window(scrub, *period_us_in_out)) {
         fprintf(
             stderr,
             "quorderctl: --full-every exceeds --keep %s%s; lower --full-every, or raise --keep.\n",
             value, source);
         return false;
     }
-    policy->value = value;
-    policy->needs_record = strcmp(value, policy->recorded) != 0;
-    print_choice(policy, source, scrub);
+    keep->value = value;
+    keep->needs_record = strcmp(value, keep->recorded) != 0;
+    print_choice(keep, source, scrub);
     return true;
 }
 
@@ -217,26 +243,33 @@ policy_print_lifecycle(const struct scrub *scrub, int64_t full_period_us)
     }
 }
 
-void
-policy_record(struct policy *policy, const char *directory)
+static void
+record_option(struct policy_option *option, const char *name, const char *directory,
+              const char *file)
 {
     char path[SERIES_PATH_MAX];
     struct buf line = {0};
-    if (!policy->needs_record) {
+    if (!option->needs_record) {
         return;
     }
-    make_record_path(directory, path);
-    buf_append(&line, policy->value, strlen(policy->value));
-    buf_put_u8(&line, '\n');
+    make_record_path(directory, file, path);
+    buf_format(&line, "%s\n", option->value);
     if (file_replace(path, NULL, buf_bytes(&line), RECORD_MODE) && directory_sync(directory)) {
-        policy->needs_record = false;
-    } else if (!policy->is_failure_reported) {
-        policy->is_failure_reported = true;
-        fprintf(stderr, "quorderctl: cannot record --keep in %s: %s; retrying.\n", path,
+        option->needs_record = false;
+    } else if (!option->is_failure_reported) {
+        option->is_failure_reported = true;
+        fprintf(stderr, "quorderctl: cannot record %s in %s: %s; retrying.\n", name, path,
                 strerror(errno));
-        (void)unlink(path); /* An outdated record could make the next run delete too much. */
+        (void)unlink(path); /* An outdated record could make the next run keep too little. */
     }
     buf_free(&line);
+}
+
+void
+policy_record(struct policy *policy, const char *directory)
+{
+    record_option(&policy->keep, "--keep", directory, KEEP_FILE);
+    record_option(&policy->period, "--full-every", directory, PERIOD_FILE);
 }
 
 void

@@ -71,6 +71,31 @@ backup_report_add(json_t *row, struct series *series)
     ranges_free(&ranges);
 }
 
+json_t *
+backup_report_gaps(struct series *series)
+{
+    struct ranges ranges;
+    json_t *warnings = json_array();
+    ranges_find(series, &ranges);
+    /* Without a log, the directory only collects the files of `backup create`. */
+    for (uint32_t i = 0; series->segments_count > 0 && i + 1 < ranges.count; i++) {
+        char from[MOMENT_TEXT_SIZE], until[MOMENT_TEXT_SIZE], text[ARCHIVE_WHY_MAX];
+        if (!ranges.items[i].is_cut) {
+            continue;
+        }
+        moment_to_text(ranges.items[i].end_time, from);
+        moment_to_text(ranges.items[i + 1].first_time, until);
+        (void)snprintf(text, sizeof text,
+                       "no moment between %s and %s can be restored: a log file is missing, or "
+                       "`backup follow` was not running",
+                       from, until);
+        fprintf(stderr, "quorderctl: warning: %s.\n", text);
+        json_add(warnings, json_text(text));
+    }
+    ranges_free(&ranges);
+    return warnings;
+}
+
 static long long
 number_at(const json_t *object, const char *key)
 {

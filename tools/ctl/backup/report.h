@@ -1,4 +1,4 @@
-/* report: the restorable ranges and the gaps in the output of `backup verify`. Thread: main. */
+/* report: the restorable ranges and the gaps of a backup directory. Thread: main. */
 #ifndef CTL_BACKUP_REPORT_H
 #define CTL_BACKUP_REPORT_H
 
@@ -11,5 +11,7 @@
 void backup_report_add(json_t *row, struct series *series);
 /* Prints the ranges and gaps as text, if the row has them. */
 void backup_report_print(const json_t *row);
+/* Warns of each period that is lost between two ranges. Returns the warnings as an array. */
+json_t *backup_report_gaps(struct series *series);
 
 #endif

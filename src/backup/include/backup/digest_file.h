@@ -6,8 +6,8 @@
  *
  *   record   index:le64 seq:le64 digest:16 crc:le32    The CRC-32C covers the other fields.
  *
- * A backup is complete without these files, so they are not synced, and damaged records are
- * skipped.
+ * A backup is complete without these files, so they are not synced, and a restore skips damaged
+ * records. A crash or a full disk can leave an incomplete last record, which is not damage.
  *
  * Thread: any; blocks on the disk.
  */
@@ -30,5 +30,9 @@ bool digest_file_append(const struct segment *segment, const struct digest_recor
 /* Appends the records of an epoch from the entry `index` on to `out`, as an array of struct
  * digest_record with ascending indexes. */
 void digest_file_read(const struct series *series, uint64_t epoch, uint64_t index, struct buf *out);
+
+/* Reads all files. Returns false if one is unreadable or has a damaged record. `why_out` has
+ * ARCHIVE_WHY_MAX bytes. */
+bool digest_file_verify(const struct series *series, char *why_out);
 
 #endif

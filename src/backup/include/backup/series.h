@@ -114,7 +114,7 @@ uint64_t series_next_epoch(const struct series *series, uint64_t epoch);
 /* Returns the size of all segments in bytes. */
 uint64_t series_log_size(const struct series *series);
 /* Reads all entries, and checks that none is missing after the last state, that overlapping
- * segments agree, and that no later epoch has begun. */
+ * segments agree, that no later epoch has begun, and that the digests are intact. */
 bool series_verify(struct series *series, char *why_out);
 
 /* -- Writing ----------------------------------------------------------------------------------- */

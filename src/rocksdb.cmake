@@ -15,6 +15,11 @@ if(rocksdb_version VERSION_LESS rocksdb_oldest OR
         "could write files that other members cannot read, or keep erased data. Set PKG_CONFIG_PATH "
         "to a supported version, or use an archive that cluster/archive has built on Debian.")
 endif()
+if(rocksdb_version VERSION_GREATER_EQUAL 8.1 AND rocksdb_version VERSION_LESS 8.5.1)
+    message(FATAL_ERROR "RocksDB ${rocksdb_version} is not supported: from 8.1 to 8.5.0, a compaction "
+        "can ignore a read error and lose data. Set PKG_CONFIG_PATH to another version, or use an "
+        "archive that cluster/archive has built on Debian.")
+endif()
 
 # RocksDB's own header with the version is C++.
 string(REGEX MATCH "^[0-9]+" rocksdb_major "${rocksdb_version}")

@@ -60,14 +60,6 @@ batch_delete(struct batch *batch, enum family family, const struct key *key)
     add_batch_row(batch, BATCH_DELETE, family, key, BYTES_NONE);
 }
 
-void
-batch_delete_range(struct batch *batch, enum family family, const struct key *from,
-                   const struct key *end)
-{
-    add_batch_row(batch, BATCH_DELETE_RANGE, family, from, bytes_make(end->bytes, end->size));
-    batch->has_range = true;
-}
-
 /* The bytes of the batch that is being sorted, for compare_batch_rows(): qsort() passes no context
  * to it. */
 static _Thread_local const uint8_t *sorted_bytes;
@@ -94,7 +86,6 @@ void
 batch_sort(struct batch *batch)
 {
     uint32_t count = batch_count(batch);
-    QO_PRE(!batch->has_range);
     union {
         uint8_t *bytes;
         struct row *rows;
@@ -147,7 +138,6 @@ batch_clear(struct batch *batch)
 {
     buf_clear(&batch->rows);
     buf_clear(&batch->bytes);
-    batch->has_range = false;
 }
 
 void

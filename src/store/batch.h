@@ -1,8 +1,7 @@
 /*
  * batch: collects the rows of one write for rocks_write().
  *
- * If two rows have the same key, the later one wins. A deletion of a range does not affect rows
- * that are added to the batch later.
+ * If two rows have the same key, the later one wins.
  *
  * The state thread sorts the rows before it writes them, because RocksDB then inserts them faster.
  * The memtables of all column families except `orders` are skip lists, which remember the position
@@ -22,28 +21,21 @@
 #include "common/bytes.h"
 #include "keys.h"
 
-enum batch_kind {
-    BATCH_PUT,
-    BATCH_DELETE,
-    BATCH_DELETE_RANGE, /* Deletes from the row's `key` up to, but excluding, its `value`. */
-};
+enum batch_kind { BATCH_PUT, BATCH_DELETE };
 
 struct batch {
     struct buf rows;  /* An array of struct row (batch.c). */
     struct buf bytes; /* The keys and values of these rows. */
-    bool has_range;
 };
 
 void batch_put(struct batch *batch, enum family family, const struct key *key, struct bytes value);
 /* Puts a row of the family `meta` for row_get_number() (rows.h). */
 void batch_put_number(struct batch *batch, const struct key *key, uint64_t number);
 void batch_delete(struct batch *batch, enum family family, const struct key *key);
-void batch_delete_range(struct batch *batch, enum family family, const struct key *from,
-                        const struct key *end);
 
 /* Sorts the rows by column family and key. Rows with the same key keep their order. The rows of the
  * family `orders` are moved to the front unsorted, because their memtable gains nothing from
- * sorting. The batch must not contain the deletion of a range. */
+ * sorting. */
 void batch_sort(struct batch *batch);
 
 struct batch_row {

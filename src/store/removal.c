@@ -42,7 +42,7 @@ void
 removal_put_time(struct store *store, int64_t at)
 {
     struct key key = key_meta(META_REMOVED);
-    struct batch batch = {.has_range = false};
+    struct batch batch = {0};
     batch_put_number(&batch, &key, (uint64_t)at);
     rocks_write(store->rocks, &batch);
     batch_free(&batch);
@@ -192,7 +192,7 @@ static void
 note_cleaned(struct store *store, uint64_t from, uint64_t end, const uint64_t *droppable)
 {
     struct removal *removal = &store->removal;
-    struct batch batch = {.has_range = false};
+    struct batch batch = {0};
     for (uint32_t i = 0; i < QO_DEFINITIONS_MAX; i++) {
         uint64_t to = droppable[i] < end ? droppable[i] : end;
         if (removal->cleaned[i] >= from && removal->cleaned[i] < to) {

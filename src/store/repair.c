@@ -29,7 +29,7 @@ static void
 write_due(struct store *store, bool due)
 {
     struct key key = key_meta(META_REPAIR_DUE);
-    struct batch batch = {.has_range = false};
+    struct batch batch = {0};
     batch_put_number(&batch, &key, due);
     rocks_write(store->rocks, &batch);
     batch_free(&batch);
@@ -154,7 +154,7 @@ delete_if_stale(struct store *store, struct bytes key, struct buf *encoded)
     bool stale = !is_current_row(store, key, encoded);
     if (stale) {
         struct key row = key_copy(key);
-        struct batch batch = {.has_range = false};
+        struct batch batch = {0};
         batch_delete(&batch, FAMILY_INDEX, &row);
         rocks_write(store->rocks, &batch);
         batch_free(&batch);

@@ -423,7 +423,7 @@ correct_rows(struct store *store, const struct store_indexed *of, struct buf *fi
 {
     static const uint8_t format = KEY_FORMAT;
     struct store_view *view = store_view_begin(store);
-    struct batch batch = {.has_range = false};
+    struct batch batch = {0};
     struct buf encoded = {0}, changed = {0};
     for (size_t at = 0; at < filled->size; at += sizeof(struct filled)) {
         struct filled one;
@@ -481,7 +481,7 @@ static void
 fill_index(struct store *store, struct store_view *view, struct key *key, struct bytes value,
            uint32_t *budget)
 {
-    struct batch batch = {.has_range = false};
+    struct batch batch = {0};
     struct store_indexed row = {.machine = get_be16(key->bytes + 1),
                                 .attribute = get_be16(key->bytes + 3)};
     uint64_t next = get_le64(value.data + 1), last = get_le64(value.data + 9);

@@ -119,9 +119,23 @@ cursor_advance(struct list_cursor *cursor)
     } while (!cursor->ended && is_known_stale(cursor, cursor->row.entered_seq));
 }
 
+/* Returns a seq below which retention has removed all orders of a list (`Removed` in sweep.h). The
+ * state thread's views have no snapshot, and begin at such a seq anyway. */
+static uint64_t
+first_kept_row(struct store_view *view, uint16_t machine, uint16_t state)
+{
+    const struct registry *registry = view->store->registry;
+    bool is_removable = view->snapshot != NULL && atomic_load(&view->store->removes) &&
+                        state < registry_states_count(registry, REGISTRY_PUBLISHED, machine) &&
+                        registry_state_ends(registry, REGISTRY_PUBLISHED, machine, state);
+    return is_removable ? keep_first(store_view_keep(view), machine) : 0;
+}
+
 static struct rocks_walk *
 walk_runs(struct store_view *view, uint16_t machine, uint16_t state, uint64_t from_seq)
 {
+    uint64_t kept_seq = first_kept_row(view, machine, state);
+    from_seq = from_seq > kept_seq ? from_seq : kept_seq;
     /* A run never spans two blocks. The blocks before this one may be full of deleted rows. */
     struct key begin = key_list(machine, state, from_seq - from_seq % SWEEP_BLOCK_SEQS);
     struct key end = key_list(machine, state, UINT64_MAX); /* No event has this seq. */

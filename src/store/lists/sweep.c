@@ -15,6 +15,8 @@
 /* The state thread's commit may have to wait for a write of the sweeper, so these writes are
  * small. */
 enum { DELETES_PER_WRITE = 1024, BYTES_PER_WRITE = 256 * 1024 };
+/* The runs that one call deletes without reading any record. A node writes fewer in a second. */
+enum { BULK_DELETES_MAX = 128 * 1024 };
 
 void
 sweep_open(struct store *store)
@@ -268,6 +270,7 @@ struct sweep_run {
     /* The remaining reads, each of an order's record or of a run of list rows (runs.h). A busy
      * cluster writes longer runs, so the sweeper's speed rises with the load. */
     uint64_t looks_left;
+    uint32_t bulk_deletes; /* See BULK_DELETES_MAX. */
     uint64_t removed;
     struct sweep_sample *sample; /* NULL: checks every row. */
 };
@@ -294,8 +297,8 @@ block_compare(const void *left, const void *right)
     return a->block < b->block ? -1 : a->block > b->block;
 }
 
-/* Moves all blocks from the backlog to the sweeper, and sorts them by key, so that neighbouring
- * blocks can be deleted as one range. */
+/* Moves all blocks from the backlog to the sweeper, and sorts them by key, so that the head of
+ * each list is swept first. */
 static void
 collect_backlog(struct store *store)
 {
@@ -311,29 +314,43 @@ collect_backlog(struct store *store)
     qsort(sweeper->blocks, sweeper->count, sizeof sweeper->blocks[0], block_compare);
 }
 
-/* Deletes the block at `sweeper->next`, in which all rows are stale, without reading it. Directly
- * following blocks that are also completely stale are deleted in the same range.
- */
-static void
-delete_stale_blocks(struct sweep_run *run)
+static struct list_key
+decode_list_key(struct bytes key)
 {
-    struct sweeper *sweeper = &run->store->sweeper;
-    const struct sweep_block *first = &sweeper->blocks[sweeper->next], *last = first;
-    run->removed += first->rows;
-    sweeper->next++;
-    while (sweeper->next < sweeper->count) {
-        const struct sweep_block *block = &sweeper->blocks[sweeper->next];
-        if (!block->all_stale || block->machine != first->machine || block->state != first->state ||
-            block->block != last->block + 1) {
+    struct list_key row;
+    if (!key_list_decode(key, &row)) {
+        qo_fatal(FATAL_CORRUPT, "store: a list row's key does not decode");
+    }
+    return row;
+}
+
+/* Deletes all rows of a list in the blocks from `first` up to `end`, exclusive. Returns the first
+ * block that remains, which is below `end` after BULK_DELETES_MAX, but never `first`. */
+static uint64_t
+delete_blocks(struct sweep_run *run, uint16_t machine, uint16_t state, uint64_t first, uint64_t end)
+{
+    const struct key from = key_list(machine, state, first << SWEEP_BLOCK_SHIFT);
+    const struct key bound = key_list(machine, state, end << SWEEP_BLOCK_SHIFT);
+    const struct rocks_range range = {.family = FAMILY_INDEX, .end = &bound, .passing = true};
+    struct rocks_walk *runs = rocks_walk(run->store->rocks, &range);
+    uint64_t current = first;
+    for (bool at_row = rocks_seek(runs, &from); at_row; at_row = rocks_next(runs)) {
+        const struct bytes key = rocks_row(runs).key;
+        uint64_t block = decode_list_key(key).entered_seq >> SWEEP_BLOCK_SHIFT;
+        if (block != current && run->bulk_deletes >= BULK_DELETES_MAX) {
+            end = block;
             break;
         }
-        run->removed += block->rows;
-        last = block;
-        sweeper->next++;
+        current = block;
+        const struct key copy = key_copy(key);
+        batch_delete(&run->batch, FAMILY_INDEX, &copy);
+        run->bulk_deletes++;
+        if (batch_count(&run->batch) >= DELETES_PER_WRITE) {
+            run_write(run);
+        }
     }
-    struct key from = key_list(first->machine, first->state, first->block << SWEEP_BLOCK_SHIFT);
-    struct key end = key_list(first->machine, first->state, (last->block + 1) << SWEEP_BLOCK_SHIFT);
-    batch_delete_range(&run->batch, FAMILY_INDEX, &from, &end);
+    rocks_walk_end(runs);
+    return end;
 }
 
 static void
@@ -436,11 +453,8 @@ sweep_rows(struct sweep_run *run, struct key *at, const struct key *bound, uint6
     struct rocks_walk *runs = rocks_walk(store->rocks, &range);
     bool at_row = rocks_seek(runs, at);
     while (at_row) {
-        struct list_key first;
         struct rocks_row row = rocks_row(runs);
-        if (!key_list_decode(row.key, &first)) {
-            qo_fatal(FATAL_CORRUPT, "store: a list row's key does not decode");
-        }
+        struct list_key first = decode_list_key(row.key);
         if (run->looks_left == 0) {
             *at = key_list(first.machine, first.state, first.entered_seq);
             break;
@@ -516,9 +530,7 @@ delete_removed(struct sweep_run *run)
         for (uint32_t state = 0; end > from && state < states; state++) {
             if (registry_state_ends(store->registry, REGISTRY_PUBLISHED, machine,
                                     (uint16_t)state)) {
-                struct key first = key_list(machine, (uint16_t)state, from << SWEEP_BLOCK_SHIFT);
-                struct key behind = key_list(machine, (uint16_t)state, end << SWEEP_BLOCK_SHIFT);
-                batch_delete_range(&run->batch, FAMILY_INDEX, &first, &behind);
+                end = delete_blocks(run, machine, (uint16_t)state, from, end);
             }
         }
         store->sweeper.removed[machine] = end;
@@ -537,9 +549,13 @@ store_sweep(struct store *store, uint64_t rows_max)
     if (sweeper->next == sweeper->count) {
         collect_backlog(store);
     }
-    while (sweeper->next < sweeper->count && run.looks_left > 0) {
-        if (sweeper->blocks[sweeper->next].all_stale) {
-            delete_stale_blocks(&run);
+    while (sweeper->next < sweeper->count && run.looks_left > 0 &&
+           run.bulk_deletes < BULK_DELETES_MAX) {
+        const struct sweep_block *block = &sweeper->blocks[sweeper->next];
+        if (block->all_stale) {
+            (void)delete_blocks(&run, block->machine, block->state, block->block, block->block + 1);
+            run.removed += block->rows;
+            sweeper->next++;
         } else {
             sweep_block_rows(&run);
         }

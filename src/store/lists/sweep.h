@@ -13,8 +13,8 @@
  * Blocks   The list of each (machine, state) is divided into blocks of SWEEP_BLOCK_SEQS seqs. A
  *          counter for each block records how many rows were put, and how many are stale. A block
  *          is closed once the store's last seq has passed its end, because it can get no more rows
- *          then. A closed block in which all rows are stale is deleted as one range, without
- *          reading any row. If only most rows are stale, the block is read row by row. The sweeper
+ *          then. A closed block in which all rows are stale is deleted without checking
+ *          any row. If only most rows are stale, the block is read row by row. The sweeper
  *          looks each row up in the table of left.h. If the table does not cover the row, it reads
  *          the order's record. It first waits for SWEEP_PATIENCE_BLOCKS further blocks, because by
  *          then all rows may be stale, which saves the reads.
@@ -34,7 +34,8 @@
  * Removed  When their retention period is over, ended orders are removed, lowest seq first
  *          (apply/retention/keep.c). If a state is final in all versions of its machine, the rows
  *          of removed orders are not counted as stale. Instead, the sweeper deletes all rows below
- *          the machine's first kept seq (store/keep.h) as one range.
+ *          the machine's first kept seq (store/keep.h), and readers begin there.
+ * Ranges   Rows are deleted singly, because walks ignore the deletion of a range (rocks/rocks.c).
  * Limits   The state thread has SWEEP_COUNTERS_MAX counters. If all are in use, it drops a counter
  *          with few stale rows, and these rows then count as unknown. SWEEP_BACKLOG_MAX blocks can
  *          wait for the sweeper. If this backlog is full, the state thread tries again when the

@@ -197,9 +197,6 @@ add_to_writebatch(const struct rocks *rocks, rocksdb_writebatch_t *to, const str
     case BATCH_DELETE:
         rocksdb_writebatch_delete_cf(to, family, key, row->key.size);
         break;
-    case BATCH_DELETE_RANGE:
-        rocksdb_writebatch_delete_range_cf(to, family, key, row->key.size, value, row->value.size);
-        break;
     }
 }
 
@@ -392,6 +389,10 @@ rocks_walk(struct rocks *rocks, const struct rocks_range *range)
     /* Without this option, RocksDB could skip rows whose prefix differs from the prefix of the key
      * that was sought. */
     rocksdb_readoptions_set_total_order_seek(walk->options, 1);
+    /* Without this option, RocksDB before 8.5.1 drops an error in the first block that it reads
+     * from the next file, and skips the rest of that level (its pull request 11782). Only releases
+     * up to 0.9.0 have deleted ranges, and only of stale list rows, which readers skip. */
+    rocksdb_readoptions_set_ignore_range_deletions(walk->options, 1);
     walk->iterator =
         rocksdb_create_iterator_cf(rocks->db, walk->options, rocks->families[range->family]);
     return walk;

@@ -204,16 +204,6 @@ put_row(struct media *media, const struct batch_row *given)
     }
 }
 
-static void
-delete_range(struct media *media, const struct batch_row *range)
-{
-    const struct rows *rows = &media->families[range->family];
-    for (uint32_t at = lower_bound(rows, range->key);
-         at < rows->count && bytes_compare(rows->sorted[at]->key, range->value) < 0; at++) {
-        add_version(rows->sorted[at], media->written, BYTES_NONE);
-    }
-}
-
 void
 media_orders(unsigned id, void (*each)(void *context, struct bytes record), void *context)
 {
@@ -569,11 +559,7 @@ rocks_write(struct rocks *rocks, struct batch *batch)
     media->written++;
     for (uint32_t i = 0; i < batch_count(batch); i++) {
         struct batch_row row = batch_row(batch, i);
-        if (row.kind == BATCH_DELETE_RANGE) {
-            delete_range(media, &row);
-        } else {
-            put_row(media, &row);
-        }
+        put_row(media, &row);
     }
     batch_clear(batch);
     if (chance_permille(FILTER_PERMILLE)) {

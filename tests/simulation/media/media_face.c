@@ -78,7 +78,7 @@ some_value(uint64_t *prng)
 static void
 add_row(struct batch *batch, uint64_t *prng, uint64_t written)
 {
-    struct key key = some_order(prng), index = some_index(prng), end = some_index(prng);
+    struct key key = some_order(prng), index = some_index(prng);
     struct key event = key_event(written);
     struct bytes value = some_value(prng);
     switch (seed_below(prng, 12)) {
@@ -87,13 +87,8 @@ add_row(struct batch *batch, uint64_t *prng, uint64_t written)
         break;
     case 1:
     case 2:
-        batch_delete(batch, FAMILY_INDEX, &index);
-        break;
     case 3:
-        if (bytes_compare(bytes_make(index.bytes, index.size), bytes_make(end.bytes, end.size)) <
-            0) {
-            batch_delete_range(batch, FAMILY_INDEX, &index, &end);
-        }
+        batch_delete(batch, FAMILY_INDEX, &index);
         break;
     case 4:
     case 5:
@@ -121,9 +116,7 @@ face_write(struct face *face)
     }
     put_le64(count, written);
     batch_put(&face->batch, FAMILY_META, &applied, bytes_make(count, sizeof count));
-    if (!face->batch.has_range) {
-        batch_sort(&face->batch);
-    }
+    batch_sort(&face->batch);
     rocks_write(face->rocks, &face->batch);
     assert_int_equal(batch_count(&face->batch), 0);
     face->written = written;

@@ -1,15 +1,18 @@
 /*
  * Goal: a checkpoint contains a write in all column families or in none, even if the checkpoint
  * begins during the write. Checkpoints do not make RocksDB rewrite old events. The rows that a
- * crash would lose are few, and the filters of orders stay within their limit.
+ * crash would lose are few, and the filters of orders stay within their limit. A walk never skips
+ * a damaged file.
  * Method: the write is so large that the checkpoint begins while RocksDB has rows of the first
  * family, but none of the last. The database in memory that the simulation uses behaves in the same
  * way. tests/simulation/media/media_test.c compares the rest of its behaviour with RocksDB.
  */
 #include "support/test.h"
 
+#include <fcntl.h>
 #include <pthread.h>
 #include <sched.h>
+#include <sys/wait.h>
 
 #include "rocks/directories.h"
 #include "rocks/rocks_private.h"
@@ -320,6 +323,70 @@ filters_that_may_not_fit_are_in_the_block_cache(void **state)
     world_copy(directory, NULL);
 }
 
+/* Writes a level of `index` with several files. Returns the path of one in the middle. */
+static void
+write_level(const char *directory, char path_out[512])
+{
+    enum { LEVEL_ROWS = 40000, LEVEL_MEMTABLE_BYTES = 256 * 1024 };
+    const struct key none = {0}, middle = key_list(0, 0, LEVEL_ROWS / 2);
+    const struct bytes wanted = bytes_make(middle.bytes, middle.size);
+    struct batch batch = {0};
+    struct rocks *rocks =
+        rocks_open(directory, &(struct rocks_options){.shards = WORLD_SHARDS,
+                                                      .memtable_bytes = LEVEL_MEMTABLE_BYTES});
+    for (uint64_t seq = 0; seq < LEVEL_ROWS; seq++) {
+        const struct key key = key_list(0, 0, seq);
+        const struct sha256 value = hash_sha256(bytes_make(&seq, sizeof seq));
+        batch_put(&batch, FAMILY_INDEX, &key, bytes_make(&value, sizeof value));
+    }
+    rocks_write(rocks, &batch);
+    batch_free(&batch);
+    assert_true(rocks_compact(rocks, FAMILY_INDEX, &none, &none));
+    const rocksdb_livefiles_t *files = rocksdb_livefiles(rocks->db);
+    path_out[0] = '\0';
+    for (int i = 0; i < rocksdb_livefiles_count(files); i++) {
+        struct bytes first = BYTES_NONE;
+        first.data = (const uint8_t *)rocksdb_livefiles_smallestkey(files, i, &first.size);
+        if (strcmp(rocksdb_livefiles_column_family_name(files, i), "index") == 0 &&
+            bytes_compare(first, wanted) > 0 && path_out[0] == '\0') {
+            snprintf(path_out, 512, "%s%s", directory, rocksdb_livefiles_name(files, i));
+        }
+    }
+    rocksdb_livefiles_destroy(files);
+    rocks_close(rocks);
+}
+
+/* RocksDB before 8.5.1 can drop an error in the first block that it reads from the next file. */
+static void
+a_walk_stops_the_node_at_a_damaged_file(void **state)
+{
+    char directory[256], path[512];
+    uint8_t byte;
+    int status;
+    (void)state;
+    world_directory(directory);
+    write_level(directory, path);
+    int fd = open(path, O_RDWR | O_CLOEXEC);
+    assert_int_equal(pread(fd, &byte, 1, 100), 1);
+    byte ^= 1;
+    assert_int_equal(pwrite(fd, &byte, 1, 100), 1);
+    assert_int_equal(close(fd), 0);
+
+    pid_t child = fork();
+    if (child == 0) { /* Read-only, because the child has none of RocksDB's threads. */
+        struct rocks *rocks = rocks_open(
+            directory, &(struct rocks_options){.shards = WORLD_SHARDS, .read_only = true});
+        struct rocks_walk *walk = rocks_walk(rocks, &(struct rocks_range){.family = FAMILY_INDEX});
+        for (bool at_row = rocks_seek(walk, &(struct key){0}); at_row; at_row = rocks_next(walk)) {
+        }
+        _exit(0);
+    }
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_true(WIFEXITED(status));
+    assert_int_equal(WEXITSTATUS(status), FATAL_CORRUPT);
+    world_copy(directory, NULL);
+}
+
 int
 main(void)
 {
@@ -329,6 +396,7 @@ main(void)
         cmocka_unit_test(a_crash_loses_at_most_48_mib_of_a_family),
         cmocka_unit_test(flushed_files_of_events_are_compacted_together),
         cmocka_unit_test(filters_that_may_not_fit_are_in_the_block_cache),
+        cmocka_unit_test(a_walk_stops_the_node_at_a_damaged_file),
     };
     return cmocka_run_group_tests_name("store/rocks", tests, NULL, NULL);
 }

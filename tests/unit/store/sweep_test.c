@@ -16,6 +16,7 @@
 #include "common/assert.h"
 #include "common/log.h"
 #include "lists/runs.h"
+#include "rocks/rocks_private.h"
 #include "store_state.h"
 #include "world.h"
 
@@ -423,7 +424,7 @@ count_rows(struct store *store, uint64_t *first_out)
 }
 
 static void
-deletes_rows_of_removed_orders_as_ranges(void **state)
+deletes_rows_of_removed_orders_in_blocks(void **state)
 {
     enum { BLOCKS = 4, FIRST = 5 * SWEEP_BLOCK_SEQS / 2 };
     char directory[256];
@@ -437,8 +438,8 @@ deletes_rows_of_removed_orders_as_ranges(void **state)
     for (uint64_t from = 1; from < FIRST; from += SWEEP_BLOCK_SEQS / 2) {
         remove_orders(&lists, from,
                       from + SWEEP_BLOCK_SEQS / 2 < FIRST ? from + SWEEP_BLOCK_SEQS / 2 : FIRST);
-        /* The rows of removed orders are deleted as a range. So no block waits to be read row by
-         * row, even if most of its rows are stale. */
+        /* The rows of removed orders are deleted in whole blocks. So no block waits to be read row
+         * by row, even if most of its rows are stale. */
         (void)store_sweep(lists.store, 0);
         assert_int_equal(sweep_backlog_count(lists.store), 0);
     }
@@ -454,6 +455,86 @@ deletes_rows_of_removed_orders_as_ranges(void **state)
     assert_int_equal(count_rows(lists.store, &first_row), last - 3 * SWEEP_BLOCK_SEQS + 1);
     store_close(lists.store);
     world_copy(directory, NULL);
+}
+
+/* Releases up to 0.9.0 deleted blocks like this. The rows stay in an older file. */
+static void
+delete_first_block_as_range(struct store *store)
+{
+    const struct key from = key_list(0, 0, 0), end = key_list(0, 0, SWEEP_BLOCK_SEQS);
+    char *error = NULL;
+    store_flush(store);
+    rocksdb_delete_range_cf(store->rocks->db, store->rocks->write,
+                            store->rocks->families[FAMILY_INDEX], (const char *)from.bytes,
+                            from.size, (const char *)end.bytes, end.size, &error);
+    assert_null(error);
+}
+
+/* Returns the seq of the first order in state 0, which must be on the first page. */
+static uint64_t
+first_listed(struct store *store, uint64_t *first_row_out)
+{
+    struct store_view *view = store_view_begin(store);
+    struct store_list *list = store_list_begin(view, 0, 0, 0);
+    struct store_listed row;
+    struct bytes id, record;
+    bool is_end;
+    assert_true(store_list_next_row(list, &row));
+    *first_row_out = row.entered_seq;
+    store_list_end(list);
+    list = store_list_begin(view, 0, 0, 0);
+    assert_true(store_list_next(list, &id, &record));
+    uint64_t seq = store_list_position(list, &is_end);
+    store_list_end(list);
+    store_view_end(view);
+    return seq;
+}
+
+/* Makes the rows of the orders `from` to `end` - 1 stale. A restart forgets that they are. */
+static void
+leave_rows(struct lists *lists, uint32_t from, uint32_t end)
+{
+    for (uint32_t order = from; order < end; order++) {
+        char text[16];
+        world_put_record(lists->store, order_id(order, text), order, 1, 0);
+    }
+    commit(lists);
+}
+
+/* Walks see these rows again. Their orders have either left the state, or were removed. */
+static void
+skips_and_sweeps_ranges_that_an_earlier_release_has_deleted(void **state)
+{
+    (void)state;
+    for (int is_removed = 0; is_removed <= 1; is_removed++) {
+        char directory[256];
+        struct lists lists = {0};
+        uint64_t first_row;
+        world_directory(directory);
+        lists.store = world_store(directory, 0);
+        if (is_removed) {
+            put_ending_machine(lists.store);
+        } else {
+            (void)world_put_definition(lists.store);
+        }
+        end_orders(&lists, SWEEP_BLOCK_SEQS + PER_ENTRY);
+        if (is_removed) {
+            remove_orders(&lists, 1, SWEEP_BLOCK_SEQS);
+        } else {
+            leave_rows(&lists, 1, SWEEP_BLOCK_SEQS);
+        }
+        delete_first_block_as_range(lists.store);
+        store_close(lists.store);
+
+        lists.store = world_store(directory, 0);
+        assert_int_equal(count_rows(lists.store, &first_row), lists.applied.seq);
+        assert_int_equal(first_listed(lists.store, &first_row), SWEEP_BLOCK_SEQS);
+        assert_int_equal(first_row, is_removed ? SWEEP_BLOCK_SEQS : 1);
+        (void)sweep_all(lists.store, 5000);
+        assert_int_equal(count_rows(lists.store, &first_row), PER_ENTRY + 1);
+        store_close(lists.store);
+        world_copy(directory, NULL);
+    }
 }
 
 /* The table of left.h does not record removals, so the sweeper must not trust it for these rows. */
@@ -479,17 +560,6 @@ a_walk_deletes_rows_of_removed_orders(void **state)
 }
 
 /* -- Cost ---------------------------------------------------------------------------------- */
-
-/* Makes the rows of the orders `from` to `end` - 1 stale. A restart forgets that they are. */
-static void
-leave_rows(struct lists *lists, uint32_t from, uint32_t end)
-{
-    for (uint32_t order = from; order < end; order++) {
-        char text[16];
-        world_put_record(lists->store, order_id(order, text), order, 1, 0);
-    }
-    commit(lists);
-}
 
 static void
 a_walk_samples_valid_rows_and_finds_stale_stretches(void **state)
@@ -561,7 +631,8 @@ main(void)
         cmocka_unit_test(sweeps_a_counted_block_without_reading_records),
         cmocka_unit_test(finds_stale_rows_from_before_a_restart),
         cmocka_unit_test(works_with_more_lists_than_counters),
-        cmocka_unit_test(deletes_rows_of_removed_orders_as_ranges),
+        cmocka_unit_test(deletes_rows_of_removed_orders_in_blocks),
+        cmocka_unit_test(skips_and_sweeps_ranges_that_an_earlier_release_has_deleted),
         cmocka_unit_test(a_walk_deletes_rows_of_removed_orders),
         cmocka_unit_test(a_walk_samples_valid_rows_and_finds_stale_stretches),
         cmocka_unit_test(a_list_steps_over_no_deleted_rows_outside_its_range),

@@ -334,7 +334,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "An operator has paused all timeouts of orders"
-          description: "No order expires meanwhile. When the incident is over, run `quorderctl timeouts resume`."
+          description: "No order expires meanwhile, and neither retention nor scheduled erasure runs. When the incident is over, run `quorderctl timeouts resume`."
 
       - alert: QuorderTimersLate
         expr: >

@@ -1,6 +1,8 @@
 /* See store/closure.h. Thread: state.
  *
  *   META_CLOSURE   id:le64 term:le64 pauses_retention:u8
+ *
+ * Every pause also suspends retention, so the last field is written as 1, and never read.
  */
 #include "store/closure.h"
 
@@ -26,14 +28,12 @@ closure_load(struct store *store)
         struct cursor cursor = cursor_of(buf_bytes(&value));
         store->closure.id = cursor_le64(&cursor);
         store->closure.term = cursor_le64(&cursor);
-        store->closure.pauses_retention = cursor_u8(&cursor) != 0;
+        (void)cursor_u8(&cursor);
         if (!cursor_done(&cursor)) {
             qo_fatal(FATAL_CORRUPT, "store: the closure does not decode");
         }
     }
     buf_free(&value);
-    /* Release 0.5.0 may have ended the pause without changing this row. */
-    store->closure.pauses_retention = store->closure.pauses_retention && store_pause(store) != 0;
     key = key_meta(META_LINEAGE);
     store->lineage = (uint32_t)row_get_number(store->rocks, NULL, &key);
 }
@@ -51,7 +51,7 @@ store_put_closure(struct store *store, struct closure closure)
     uint8_t value[8 + 8 + 1];
     put_le64(value, closure.id);
     put_le64(value + 8, closure.term);
-    value[16] = closure.pauses_retention;
+    value[16] = 1;
     row_put_value(store, FAMILY_META, &key, bytes_make(value, sizeof value));
     store->opens = store->opens || (store->closure.term != 0 && closure.term == 0);
     store->closure = closure;
@@ -61,7 +61,6 @@ void
 store_start_paused(struct store *store, uint64_t term)
 {
     QO_PRE(term > 0);
-    store->closure.pauses_retention = true;
     store_put_closure(store, store->closure);
     store_put_pause(store, term);
     rocks_write(store->rocks, &store->batch);

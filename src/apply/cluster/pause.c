@@ -1,18 +1,14 @@
-/* Executes COMMAND_PAUSE (apply/entry.h), which pauses or resumes all timeouts. Only the leader's
- * proposals depend on the pause. No result in the digest may, because a restore or a recovery can
- * begin a pause without a log entry. Thread: state. */
+/* Executes COMMAND_PAUSE (apply/entry.h), which pauses or resumes all timeouts, retention and
+ * scheduled erasure. Only the leader's proposals depend on the pause. No result in the digest may,
+ * because a restore or a recovery can begin a pause without a log entry. Thread: state. */
 #include "cluster/cluster.h"
 #include "state.h"
-#include "store/closure.h"
 
 static void
 set_pause(struct apply *apply, uint64_t term)
 {
-    struct closure closure = store_closure(apply->store);
     apply->pause = term;
     store_put_pause(apply->store, term);
-    closure.pauses_retention = false;
-    store_put_closure(apply->store, closure);
 }
 
 static bool

@@ -35,7 +35,8 @@ int
 run_timeouts_pause(struct ctl *ctl)
 {
     return change_pause(ctl, "timeouts.pause",
-                        "All timeouts are paused until `quorderctl timeouts resume`.",
+                        "All timeouts are paused until `quorderctl timeouts resume`, and so are "
+                        "`keep` and `forget`.",
                         "All timeouts are already paused; nothing has changed.");
 }
 

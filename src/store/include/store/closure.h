@@ -19,8 +19,6 @@ struct closure {
     /* 0 while the cluster is open. Otherwise only an entry of this term or a later one can open it,
      * because a recovered node executes the end of its old log again. */
     uint64_t term;
-    /* The current pause of timeouts also suspends retention and scheduled erasure. */
-    bool pauses_retention;
 };
 
 enum { CLOSURE_TEXT_SIZE = 17 };

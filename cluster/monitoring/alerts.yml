@@ -549,16 +549,26 @@ groups:
           summary: "No drill has restored the writes of the last 36 hours"
           description: "The backup may be unrestorable. The last line of the drill's log has the cause: run `journalctl -u quorder-backup-drill` on the backup host. If no drill has run, check its timer."
 
+      - alert: QuorderRetentionWaits
+        expr: min by (cluster, job, machine, consumer) (quorder_keep_wait_deadline_timestamp_seconds)
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "At {{ $value | humanizeTimestamp }}, retention will remove an event of {{ $labels.machine }} that the consumer {{ $labels.consumer }} still needs"
+          description: "Run `quorderctl consumer status {{ $labels.consumer }}`. Start its workers, and retry or skip its dead letters, or remove the consumer. For more time, set a hold with `quorderctl keep hold`."
+
       # Data is removed within 10 seconds after its retention period ends, unless the leader's disk is
       # full or a hold protects the data. A hold is a named request to keep data, for example until it is
       # archived; `quorderctl keep status` lists the holds.
       - alert: QuorderOverdue
-        expr: max by (cluster, job, machine) (quorder_keep_overdue_seconds) > 86400
+        expr: >-
+          max by (cluster, job, machine) (quorder_keep_overdue_seconds) > 86400
+            unless on (cluster, job, machine) quorder_keep_wait_deadline_timestamp_seconds
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "Data of the machine {{ $labels.machine }} is kept {{ $value | humanizeDuration }} too long"
-          description: "`quorderctl keep status` lists the retention holds. If an archive or `backup follow --hold` has stopped, start it again, or release its hold. During a legal hold, silence this alert."
+          description: "`quorderctl keep status` lists the retention holds. If an archive or `backup follow --hold` has stopped, start it again, or release its hold. A pause of timeouts also stops retention. During a legal hold, silence this alert."
 
       # A cleaning starts within one period after an erasure, and the data must be gone after two. A node that
       # reports no period has 12 hours.

@@ -156,22 +156,11 @@ note_event_at_position(void *lag, const struct event_record *event,
     return true;
 }
 
-/* Returns the position of the shard that is furthest behind. */
-static uint64_t
-lowest_position(const struct consumer_state *state)
-{
-    uint64_t lowest = UINT64_MAX;
-    for (uint32_t i = 0; i < state->shards_count; i++) {
-        lowest = state->shards[i].position < lowest ? state->shards[i].position : lowest;
-    }
-    return lowest;
-}
-
 static void
 count_stream(struct counting *counting)
 {
     struct consumer_state *state = counting->state;
-    const uint64_t position = lowest_position(state);
+    const uint64_t position = consumer_state_lowest_position(state);
     const uint32_t events_before = counting->lag.events;
     struct feed_page page = {.next_seq = position,
                              .high_seq = store_view_applied(state->view)->seq};

@@ -67,6 +67,16 @@ consumer_state_end(struct consumer_state *state)
     buf_free(&state->scratch);
 }
 
+uint64_t
+consumer_state_lowest_position(const struct consumer_state *state)
+{
+    uint64_t lowest = UINT64_MAX;
+    for (uint32_t i = 0; i < state->shards_count; i++) {
+        lowest = state->shards[i].position < lowest ? state->shards[i].position : lowest;
+    }
+    return lowest;
+}
+
 bool
 consumer_state_failed(struct consumer_state *state, uint64_t seq, struct consumer_failed *failed)
 {

@@ -8,7 +8,10 @@
  * called removals, which it spreads over many entries (spread.h). Once these are executed, the
  * search continues. The leader's search reads the orders one by one, so its state thread finds them
  * in RocksDB's block cache, and a backlog occupies the disk with only one read at a time. Followers
- * search only to compute the metric `keep_overdue_seconds`.
+ * search only for the metrics and keep.status (struct engine_retention).
+ *
+ * A removal ends before the first event that a consumer still needs, until that event has been due
+ * for one more period, or QO_KEEP_WAIT_DAYS_MAX. Only the leader's proposals depend on this.
  *
  * Removals make room, so they continue below the disk's reserve, until the disk is exhausted.
  *

@@ -100,6 +100,14 @@ static const struct time_key of_resource_history[] = {
     {"changes", of_resource_change},
     {NULL, NULL},
 };
+static const struct time_key part_kept[] = {
+    {"waits_until", NULL},
+    {NULL, NULL},
+};
+static const struct time_key of_keep_status[] = {
+    {"machines", part_kept},
+    {NULL, NULL},
+};
 static const struct time_key of_lease[] = {
     {"until", NULL},
     {NULL, NULL},
@@ -209,6 +217,8 @@ static const struct time_key types[] = {
     {"Machines", of_machines},
     {"ResourceChange", of_resource_change},
     {"ResourceHistory", of_resource_history},
+    {"kept", part_kept},
+    {"KeepStatus", of_keep_status},
     {"Lease", of_lease},
     {"Consumer", of_consumer},
     {"Consumers", of_consumers},

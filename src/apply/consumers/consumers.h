@@ -92,8 +92,6 @@ void consumer_secret_retire(const struct consumer *consumer);
 
 /* -- Removed events: removal.c ------------------------------------------------------------- */
 
-/* The reason with which a consumer is stopped if events were removed before it processed them. */
-#define CONSUMER_POSITION_LOST "position_lost"
 bool consumer_has_lost_position(const struct consumer *consumer);
 
 /* Returns the lowest seq from which no events have been removed, considering only the machines that

@@ -2,10 +2,10 @@
  * events to be removed are those of `machine` with a seq below `end`. store/consumer.h explains
  * positions, shards and parked orders. Thread: state.
  *
- * Retention, the removal of old events, does not wait for consumers. Before events are removed,
- * this file stops each consumer that has not processed all of them (reason `position_lost`). At
- * this point the events still exist on every member, so all members reach the same decision. A
- * consumer with `start_moves` skips the events instead. */
+ * The leader waits for consumers (consumers/need.h), but only for a limited time. Before events are
+ * removed, this file stops each consumer that has not processed all of them (reason
+ * `position_lost`). At this point the events still exist on every member, so all members reach the
+ * same decision. A consumer with `start_moves` skips the events instead. */
 #include "common/assert.h"
 #include "consumers/consumers.h"
 #include "consumers/hooks.h"

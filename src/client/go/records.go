@@ -379,6 +379,10 @@ type Retention struct {
 		Orders int `json:"orders"`
 		// False if there may be more: the count stops at 20,000, or after a quarter of `timeout_ms`.
 		Complete bool `json:"complete"`
+		// The consumer that still needs the oldest expired event, if any; updated every few seconds.
+		WaitsFor string `json:"waits_for,omitempty"`
+		// When retention will remove that event anyway.
+		WaitsUntil time.Time `json:"waits_until,omitempty"`
 	} `json:"machines"`
 	// The holds.
 	Holds []Hold `json:"holds"`

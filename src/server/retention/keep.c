@@ -27,6 +27,12 @@ latest_definition(const struct reading *reading, uint16_t machine)
     assert_failed("precondition", "the machine exists", __FILE__, __LINE__);
 }
 
+/* A copy of engine_retention() for the reader thread. */
+struct searched {
+    uint32_t count;
+    struct engine_retention machines[];
+};
+
 /* Appends the status of one machine, including the number of its ended orders that are old enough
  * to be removed. If `dry_run_us` is not 0, the count uses this period instead of the machine's
  * `keep`. The count stops at `until_us`. */
@@ -48,6 +54,11 @@ append_kept(struct reading *reading, uint16_t machine, int64_t dry_run_us, int64
         uint64_t end = keep_find_time(reading->view, first, now - period + 1, &oldest);
         kept.orders = keep_count_ended(reading->view, machine, end, QO_KEEP_COUNT_MAX, until_us,
                                        &kept.complete);
+    }
+    const struct searched *searched = reading->job->context;
+    if (machine < searched->count) {
+        kept.waits_for = bytes_text(searched->machines[machine].consumer);
+        kept.waits_until = searched->machines[machine].deadline;
     }
     wire_put_kept(reading->out, &kept);
 }
@@ -102,7 +113,27 @@ read_keep_status(struct reading *reading)
     append_holds(reading);
 }
 
-HANDLER(WIRE_KEEP_STATUS) = {.read = read_keep_status};
+/* Thread: loop. */
+static void
+start_keep_status(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    struct read_job *job = read_job_copy(node, request, wire);
+    if (job == NULL) {
+        return;
+    }
+    uint32_t count;
+    const struct engine_retention *machines = engine_retention(node->engine, &count);
+    struct searched *searched =
+        arena_alloc(&job->arena, sizeof *searched + count * sizeof *machines);
+    searched->count = count;
+    memcpy(searched->machines, machines, count * sizeof *machines);
+    job->context = searched;
+    job->run = read_keep_status;
+    job->done = read_job_answer;
+    read_job_dispatch(node, job, wire->class == WIRE_CLASS_LOCAL);
+}
+
+HANDLER(WIRE_KEEP_STATUS) = {.start = start_keep_status};
 
 static void
 write_hold(struct node *node, struct request *request, const struct wire_request *wire)

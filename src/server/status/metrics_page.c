@@ -276,12 +276,28 @@ sample_clients(const struct metrics_sources *r, enum client_value value)
 static void
 sample_overdue(const struct metrics_sources *r)
 {
-    const struct definition *definition;
-    uint32_t machine = 0;
-    int64_t overdue_us;
-    while ((definition = engine_overdue(r->node->engine, &machine, &overdue_us)) != NULL) {
-        buf_format(r->out, "quorder_%s{machine=\"%.*s\"} %.6f\n", r->name,
-                   BYTES_FORMAT(machine_name(definition->machine)), (double)overdue_us / 1e6);
+    uint32_t count;
+    const struct engine_retention *all = engine_retention(r->node->engine, &count);
+    for (const struct engine_retention *one = all; one < all + count; one++) {
+        if (one->definition != NULL) {
+            buf_format(r->out, "quorder_%s{machine=\"%.*s\"} %.6f\n", r->name,
+                       BYTES_FORMAT(machine_name(one->definition->machine)),
+                       (double)one->overdue_us / 1e6);
+        }
+    }
+}
+
+static void
+sample_keep_waits(const struct metrics_sources *r)
+{
+    uint32_t count;
+    const struct engine_retention *all = engine_retention(r->node->engine, &count);
+    for (const struct engine_retention *one = all; one < all + count; one++) {
+        if (one->deadline != 0) {
+            buf_format(r->out, "quorder_%s{machine=\"%.*s\",consumer=\"%s\"} %" PRId64 "\n",
+                       r->name, BYTES_FORMAT(machine_name(one->definition->machine)), one->consumer,
+                       one->deadline / 1000000);
+        }
     }
 }
 
@@ -403,6 +419,9 @@ sample_certificate_expiry(const struct metrics_sources *r)
     X("keep_overdue_seconds", "gauge",                                                             \
       "How far the oldest data of a machine with `keep` is past its retention period.",            \
       sample_overdue(r))                                                                           \
+    X("keep_wait_deadline_timestamp_seconds", "gauge",                                             \
+      "When retention will remove an event that a consumer still needs, by machine and consumer.", \
+      sample_keep_waits(r))                                                                        \
     X("feed_subscriptions", "gauge", "Subscriptions to the feed.",                                 \
       sample_integer(r, r->feeds.subscriptions))                                                   \
     X("feed_lag_events", "gauge", "Events that the slowest subscription has not received yet.",    \

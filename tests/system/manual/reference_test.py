@@ -30,6 +30,8 @@ RARE_KEYS |= {"member.leads_last", "ClientConnection.version", "Status.older_too
               "tool.version", "tool.address"}
 # This key needs a backlog: see tests/system/orders/lag_test.py.
 RARE_KEYS.add("Consumer.lag_incomplete")
+# These need an expired event: see tests/system/orders/keep_waits_test.py.
+RARE_KEYS |= {"kept.waits_for", "kept.waits_until"}
 # This key needs a pause: see tests/system/orders/outage_test.py.
 RARE_KEYS.add("Status.timeouts_paused")
 # This key needs a restore: see tests/system/storage/closed_test.py.

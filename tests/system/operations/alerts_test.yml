@@ -624,6 +624,24 @@ tests:
                 timeouts with `at` fire early, and the others late. Run `quorderctl timeouts pause`, and
                 rewind the cluster to before the jump: see Clock jumps in docs/operate/troubleshooting.md.
 
+  - name: retention waits for a consumer for more than a day
+    interval: 1m
+    input_series:
+      - {series: 'quorder_keep_overdue_seconds{job="quorder", instance="a", machine="sale"}', values: '90000x10'}
+      - {series: 'quorder_keep_wait_deadline_timestamp_seconds{job="quorder", instance="a", machine="sale", consumer="refunds"}', values: '1800000000x10'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="QuorderOverdue"})', eval_time: 6m}
+    alert_rule_test:
+      - alertname: QuorderRetentionWaits
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: quorder, machine: sale, consumer: refunds}
+            exp_annotations:
+              summary: At 2027-01-15 08:00:00 +0000 UTC, retention will remove an event of sale that the consumer refunds still needs
+              description: >-
+                Run `quorderctl consumer status refunds`. Start its workers, and retry or skip its dead letters,
+                or remove the consumer. For more time, set a hold with `quorderctl keep hold`.
+
   - name: timeouts are paused for twenty minutes, during which a member restarts
     interval: 1m
     input_series:

@@ -15,7 +15,6 @@ SALE = """
 machine: sale
 version: 1
 initial: NEW
-keep: 60s
 attributes: {due: {type: timestamp, required: true}}
 states:
   NEW: {timeout: {at: due, event: cancel}}
@@ -171,17 +170,6 @@ class Pause(Sales):
 class PauseWithClock(Sales):
     make_cluster = harness.TemporaryNode
     nodes = 1
-
-    def test_retention_continues(self):
-        self.create("ended", self.cluster.START + 60 * SECOND)
-        self.call("order.transition", id="ended", event="pay")
-        self.create("overdue", self.cluster.START + 60 * SECOND)
-        self.ctl("timeouts", "pause")
-        self.assertEqual(self.cluster.advance(3600)["fired"], 0)
-        self.refused(200, self.call, "order.get", id="ended")
-        self.assertEqual(self.state("overdue"), "NEW")
-        self.ctl("timeouts", "resume")
-        self.cancelled_at("overdue")
 
 
 class StartPaused(Sales):

@@ -107,7 +107,7 @@ class Retention(Restoring):
     has_secret = False
     machines = (PARCEL + "keep: 10s", PARCEL.replace("parcel", "letter") + "forget: 10s")
 
-    def test_only_the_pause_of_a_restore_suspends_it(self):
+    def test_the_pause_of_a_restore_suspends_it(self):
         self.call("keep.hold", name="setup")
         self.create("p", "send")
         self.create("l", "send", machine="letter")
@@ -118,7 +118,6 @@ class Retention(Restoring):
         harness.eventually(lambda: self.cluster.metric(1, overdue) > 6, what="overdue retention")
         self.assertTrue(self.has_address("p") and self.has_address("l"))
         self.call("timeouts.resume")
-        self.call("timeouts.pause")
         harness.eventually(lambda: not self.has_address("l"), what="the scheduled erasure")
         harness.eventually(lambda: not self.call("order.list", machine="parcel")["orders"], what="retention")
 

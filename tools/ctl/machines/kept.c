@@ -25,17 +25,25 @@ static const struct table_column hold_columns[] = {
     {"MACHINE", "machine", TABLE_PLAIN},
     {"KEEPS EVENTS AFTER", "seq", TABLE_PLAIN},
 };
+static const struct table_column wait_columns[] = {
+    {"WAITS FOR CONSUMER", "waits_for", TABLE_PLAIN},
+    {"MACHINE", "machine", TABLE_PLAIN},
+    {"REMOVES ITS EVENT AT", "waits_until", TABLE_TIME},
+};
 #define COLUMNS(table) (table), sizeof(table) / sizeof(table)[0]
 
-/* Prints the machines and the holds. A plus after a number of orders means that the node stopped
- * counting, so there may be more. */
+/* Prints the machines, the holds and the waits. A plus after a number of orders means that the node
+ * stopped counting, so there may be more. */
 static void
 print_tables(json_t *machines, json_t *holds)
 {
     size_t index = 0;
-    json_t *row = NULL;
+    json_t *row = NULL, *waits = json_array();
     json_array_foreach(machines, index, row)
     {
+        if (json_object_get(row, "waits_for") != NULL) {
+            json_add(waits, json_incref(row));
+        }
         if (!json_is_true(json_object_get(row, "complete"))) {
             char text[32];
             (void)snprintf(text, sizeof text, "%lld+",
@@ -48,6 +56,11 @@ print_tables(json_t *machines, json_t *holds)
         puts("");
         table_print(stdout, holds, COLUMNS(hold_columns));
     }
+    if (json_array_size(waits) > 0) {
+        puts("");
+        table_print(stdout, waits, COLUMNS(wait_columns));
+    }
+    json_decref(waits);
 }
 
 int

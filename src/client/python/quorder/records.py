@@ -289,7 +289,8 @@ class Erasure(Record):
 class Retention(Record):
     """The result of `keep.status`."""
 
-    machines: list[dict[str, Any]]  # The machines. Keys: machine, keep, first_seq, orders, complete.
+    # The machines. Keys: machine, keep, first_seq, orders, complete, waits_for, waits_until.
+    machines: list[dict[str, Any]]
     holds: list[dict[str, Any]]  # The holds. Keys: name, seq, machine.
 
 

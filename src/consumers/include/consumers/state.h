@@ -28,6 +28,8 @@ bool consumer_state_begin(struct consumer_state *state, struct store_view *view,
                           struct arena *arena, struct bytes name);
 void consumer_state_end(struct consumer_state *state);
 
+/* Returns the position of the shard that is furthest behind. */
+uint64_t consumer_state_lowest_position(const struct consumer_state *state);
 /* Reads the consumer's record of a failed event. Returns false if `seq` has no such record. */
 bool consumer_state_failed(struct consumer_state *state, uint64_t seq,
                            struct consumer_failed *failed_out);

@@ -259,12 +259,17 @@ const struct tally *engine_decided(struct engine *engine);
 /* Returns how many effects were lost (struct lost_effect) in the entries that this node has
  * proposed, by the machine and the event that caused them, and by error. */
 const struct tally *engine_lost_effects(const struct engine *engine);
-/* Iterates over the machines that have a retention period (`keep`). Set `*machine` to 0 before the
- * first call. Returns the latest definition of the next such machine, or NULL at the end.
- * `overdue_us_out` gets how long the removal of the machine's oldest data was overdue at the last
- * check. */
-const struct definition *engine_overdue(const struct engine *engine, uint32_t *machine,
-                                        int64_t *overdue_us_out);
+/* The result of the last search for a machine's expired data. */
+struct engine_retention {
+    const struct definition *definition; /* The latest one, or NULL if it has no `keep`. */
+    int64_t overdue_us; /* How long ago the oldest data should have been removed. */
+    /* The consumer for which the removal waits, or "", and the time at which it stops waiting. */
+    char consumer[QO_NAME_MAX + 1];
+    int64_t deadline;
+};
+/* Returns an array by machine number, without the machines that are newer than the search. It is
+ * valid until the loop continues. */
+const struct engine_retention *engine_retention(const struct engine *engine, uint32_t *count_out);
 /* Returns the number of orders, by machine and state. The result is valid until the next call of
  * this function or of engine_stays(). */
 const struct tally *engine_orders(struct engine *engine);

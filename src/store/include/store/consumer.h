@@ -103,6 +103,9 @@ struct consumer_definition {
     uint32_t secret_version;
 };
 
+/* The reason with which a consumer is stopped if events were removed before it processed them. */
+#define CONSUMER_POSITION_LOST "position_lost"
+
 struct consumer_record {
     uint32_t number;
     uint64_t from_seq; /* The position of shards without a row CONSUMER_SHARD. */

@@ -9,7 +9,7 @@ import java.util.Map;
  * The result of {@code keep.status}.
  *
  * @param machines The machines. Keys: {@code machine}, {@code keep}, {@code first_seq}, {@code
- *     orders}, {@code complete}.
+ *     orders}, {@code complete}, {@code waits_for}, {@code waits_until}.
  * @param holds The holds. Keys: {@code name}, {@code seq}, {@code machine}.
  */
 public record Retention(List<Map<String, Object>> machines, List<Map<String, Object>> holds) {

@@ -199,12 +199,17 @@ class Send(Bills):
         self.event("pay", attributes={"cents": 5})
         self.send("id,state,cents @a,PART,70 @a,CLOSED,", "--event close", moved=1, refused=1)
 
-    def test_instalment_of_an_older_version(self) -> None:
+    def test_instalment_of_another_version(self) -> None:
         self.event("pay", attributes={"cents": 5})
         self.define(BILL.replace("from: PART, requires", "from: LATE, requires")
                     .replace("[OPEN, LATE, PART, WARNED], to: PART", "OPEN, to: PART")
                     .replace("[PART, WARNED], to", "[LATE, PART, WARNED], to"), 8)
         self.send("id,state,cents @a,PART,70", refused=1)
+        self.create("b")
+        self.event("pay", "b", attributes={"cents": 5})
+        self.send("id,state,cents @b,PART,70")
+        self.define(BILL, 9)
+        self.send("id,state,cents @b,PART,70", refused=1)
 
     def test_instalment_with_an_invalid_amount(self) -> None:
         money = "cents: {type: integer, money: currency}\n  currency: {type: string}"

@@ -405,17 +405,10 @@ records_a_value(const struct machine *machine, uint32_t way, json_t *values)
     return false;
 }
 
-/* Reports whether the row can be one of several bookings that lead to its state, as an instalment
- * is. Being in or past that state then does not show that the row was applied. */
 static bool
-is_instalment(const struct matching *matching, const struct row *row, json_t *attributes)
+books_repeatedly(const struct versions *versions, const struct machine *machine,
+                 const struct row *row, json_t *attributes)
 {
-    const struct versions *versions = &matching->sending->versions;
-    const struct machine *machine =
-        versions_own(versions, matching->order) ? versions_of(versions, matching->order) : NULL;
-    if (machine == NULL) {
-        return false;
-    }
     int32_t state = lineage_find(versions->latest, LINEAGE_STATE, machine,
                                  machine_state_name(versions->latest, (uint16_t)row->state));
     json_t *values = versions_translate(versions, machine, attributes);
@@ -427,6 +420,19 @@ is_instalment(const struct matching *matching, const struct row *row, json_t *at
     }
     json_decref(values);
     return is_found;
+}
+
+/* Reports whether the row can be one of several bookings that lead to its state, as an instalment
+ * is. Being in or past that state then does not show that the row was applied. The latest version
+ * counts too, because the order can book the row after its migration. */
+static bool
+is_instalment(const struct matching *matching, const struct row *row, json_t *attributes)
+{
+    const struct versions *versions = &matching->sending->versions;
+    const struct machine *own =
+        versions_own(versions, matching->order) ? versions_of(versions, matching->order) : NULL;
+    return own != NULL && (books_repeatedly(versions, own, row, attributes) ||
+                           books_repeatedly(versions, versions->latest, row, attributes));
 }
 
 static void

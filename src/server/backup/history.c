@@ -94,36 +94,50 @@ static bool
 ask_for_choice(struct series *series, char *why_out)
 {
     rivals_print(series, "quorderd");
-    (void)snprintf(
-        why_out, ARCHIVE_WHY_MAX,
-        "nothing was restored. Name the epochs of all staging copies with "
-        "`--staging-epochs EPOCH,...`, to ignore their orders, erasures and revocations. "
-        "If a real cluster ran on after it was replaced, select the history to restore "
-        "with `--epoch EPOCH`, and add `--staging-epochs none` if there is no copy");
+    (void)snprintf(why_out, ARCHIVE_WHY_MAX,
+                   "nothing was restored. Name the epochs of all staging copies with "
+                   "`--staging-epochs EPOCH,...`, to ignore their orders, erasures and "
+                   "revocations. If there is no copy, because a real cluster ran on after it was "
+                   "replaced, use `--staging-epochs none`. If the point to restore is then in one "
+                   "of two overlapping epochs, also name that one with `--epoch EPOCH`");
     return false;
+}
+
+static bool
+check_successors(const struct history_choice *choice, const struct series *series, char *why_out)
+{
+    struct successors successors;
+    bool is_valid = true;
+    open_successors(choice, series, &successors);
+    for (size_t i = 0; i < successors.count && is_valid; i++) {
+        is_valid =
+            !has_conflict(&successors.items[i], 0) || ask_for_choice(&successors.items[i], why_out);
+    }
+    successors_close(&successors);
+    return is_valid;
 }
 
 bool
 history_check(const struct history_choice *choice, const char *directory, uint64_t start,
               bool is_closed, char *why_out)
 {
+    if (choice->epoch != 0 && choice->epoch != start) {
+        (void)snprintf(why_out, ARCHIVE_WHY_MAX,
+                       "nothing was restored: --until is not in epoch %" PRIu32
+                       ". Omit --epoch, or name the epoch that has this point",
+                       choice->epoch);
+        return false;
+    }
     struct series all; /* Unlike the restore's own series, it has the epochs after --epoch. */
     if (!series_open_with_omitted(directory, &all, why_out)) {
         return false;
     }
     history_hide_staging(choice, &all);
-    bool is_decided = choice->has_staging ? choice->epoch != 0 : choice->epoch == start;
-    bool is_valid =
-        is_decided || !has_conflict(&all, is_closed ? 0 : start) || ask_for_choice(&all, why_out);
-
-    struct successors successors;
-    open_successors(choice, &all, &successors);
-    for (size_t i = 0; i < successors.count && is_valid && !is_decided; i++) {
-        struct series *successor = &successors.items[i];
-        history_hide_staging(choice, successor);
-        is_valid = !has_conflict(successor, 0) || ask_for_choice(successor, why_out);
-    }
-    successors_close(&successors);
+    bool needs_epoch = choice->epoch == 0 && has_conflict(&all, start);
+    bool needs_staging = is_closed && !choice->has_staging && has_conflict(&all, 0);
+    bool is_valid = needs_epoch || needs_staging
+                        ? ask_for_choice(&all, why_out)
+                        : choice->has_staging || check_successors(choice, &all, why_out);
     series_close(&all);
     return is_valid;
 }

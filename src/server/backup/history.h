@@ -26,8 +26,9 @@ void history_hide_staging(const struct history_choice *choice, struct series *se
  * that `choice` names. */
 bool history_open(const struct history_choice *choice, const char *directory,
                   struct series *series_out, char *why_out);
-/* Fails, and prints the epochs, unless `choice` decides each conflict that affects a restore from
- * the epoch `start`. If it `is_closed`, all conflicts do, because its report reads all epochs. */
+/* Checks that `choice` allows a restore from the epoch `start`. If that overlaps another, --epoch
+ * must name it. If the restore `is_closed`, any overlap needs --staging-epochs, because its report
+ * reads all epochs. Prints the epochs if an option is missing. */
 bool history_check(const struct history_choice *choice, const char *directory, uint64_t start,
                    bool is_closed, char *why_out);
 

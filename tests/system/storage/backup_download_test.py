@@ -348,13 +348,14 @@ class OlderCopy(Sharing):
         self.outlast_the_skew()
         self.upload("staging-backup", "test-2")
         _, copy, real = self.epochs()
-        for words in [], ["--until", until], ["--open", "--until", while_copied, "--epoch", real]:
+        for words in [], ["--until", until], ["--staging-epochs=none"]:
             self.assertRegex(self.refusal(*words), f"epoch {real}: .*\n.*epoch {copy} wrote")
+        self.assertIn("is not in epoch", self.refusal("--open", "--until", while_copied, "--epoch", real))
         for words in [], ["--until", until], ["--until", while_copied]:
             self.assertEqual(self.erased_by(f"--staging-epochs={copy}", *words), [])
         # If that cluster was real, so was its erasure.
-        for words in [], ["--until", until]:
-            self.assertEqual(self.erased_by("--staging-epochs=none", "--epoch", real, *words), ["first"])
+        for words in ["--epoch", real], ["--until", until]:
+            self.assertEqual(self.erased_by("--staging-epochs=none", *words), ["first"])
 
 
 class SharedBucket(Sharing):
@@ -392,7 +393,7 @@ class SharedBucket(Sharing):
         self.check(*both_real, newer)
         self.restore(*both_real, newer)
         self.assertRegex(self.open().stdout, r"(?s)Two clusters.*Lost events.*: about 3\.")
-        for words in [newer, "--until", until], [older, "--until", until], [older]:
+        for words in [older, "--until", until], [older]:
             self.assertEqual(self.erased_by(*both_real, *words), ["first"])
         self.assertEqual(self.erased_by("--staging-epochs", newer, "--until", until), [])
 
@@ -416,3 +417,13 @@ class SharedBucket(Sharing):
         self.assertRegex(self.refusal(), choices)
         for words in [], ["--until", until], ["--until", during_staging]:
             self.assertEqual(self.erased_by("--staging-epochs", newer, *words), [])
+        self.download()
+        self.assertRegex(self.verify()[0], choices)
+
+        # If both were real, only a point in one of them needs an epoch.
+        self.restore("--staging-epochs=none")
+        self.open("--accept-loss")
+        self.call("order.get", id="real-4")
+        in_both = "--staging-epochs=none", "--until", during_staging
+        self.assertRegex(self.refusal(*in_both), choices)
+        self.assertIn("is not in epoch", self.refusal(*in_both, "--epoch", self.epochs()[-1]))

@@ -23,21 +23,24 @@ describe_range(const struct range *range, int64_t until)
 }
 
 static json_t *
-report_rivals(struct series *series, uint64_t epoch)
+report_rivals(struct series *series)
 {
-    struct rivals rivals;
     json_t *list = json_array();
-    rivals_find(series, epoch, &rivals);
-    if (rivals.count > 0) {
+    for (uint64_t epoch = 0; (epoch = series_next_epoch(series, epoch)) != 0;) {
+        struct rivals rivals;
+        rivals_find(series, epoch, &rivals);
+        for (uint32_t i = 0; i < rivals.count; i++) {
+            const struct rival *rival = &rivals.items[i];
+            json_add(list,
+                     json_pack("{s:I, s:I, s:I, s:I}", "epoch", (json_int_t)rival->epoch, "from",
+                               (json_int_t)rivals.began, "until", (json_int_t)rival->until,
+                               "events", (json_int_t)rival->events));
+        }
+        rivals_free(&rivals);
+    }
+    if (json_array_size(list) > 0) {
         rivals_print(series, "quorderctl");
     }
-    for (uint32_t i = 0; i < rivals.count; i++) {
-        const struct rival *rival = &rivals.items[i];
-        json_add(list, json_pack("{s:I, s:I, s:I, s:I}", "epoch", (json_int_t)rival->epoch, "from",
-                                 (json_int_t)rivals.began, "until", (json_int_t)rival->until,
-                                 "events", (json_int_t)rival->events));
-    }
-    rivals_free(&rivals);
     return list;
 }
 
@@ -66,8 +69,7 @@ backup_report_add(json_t *row, struct series *series)
     }
     json_set(row, "ranges", restorable);
     json_set(row, "gaps", gaps);
-    json_set(row, "overlaps",
-             report_rivals(series, ranges.count > 0 ? ranges.items[ranges.count - 1].epoch : 0));
+    json_set(row, "overlaps", report_rivals(series));
     ranges_free(&ranges);
 }
 

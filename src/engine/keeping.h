@@ -11,7 +11,7 @@
  * search only for the metrics and keep.status (struct engine_retention).
  *
  * A removal ends before the first event that a consumer still needs, until that event has been due
- * for one more period, or QO_KEEP_WAIT_DAYS_MAX. Only the leader's proposals depend on this.
+ * for one more period, or KEEPING_WAIT_US_MAX. Only the leader's proposals depend on this.
  *
  * Removals make room, so they continue below the disk's reserve, until the disk is exhausted.
  *
@@ -22,6 +22,8 @@
 
 #include "apply/entry.h"
 #include "engine/engine.h"
+
+#define KEEPING_WAIT_US_MAX (INT64_C(30) * 24 * 60 * 60 * 1000 * 1000)
 
 struct keeping *keeping_open(void);
 void keeping_tick(struct engine *engine);

@@ -86,9 +86,10 @@ class Waits(harness.Test):
         self.advance(119)
         self.assertEqual((self.get("before"), self.get("a")["attributes"]), (None, {}))
         self.assertEqual(self.wait(), (self.name, deadline))
-        self.assertRegex(self.ctl("keep", "status").output, f"WAITS FOR CONSUMER.*\n{self.name} +{self.name} +20")
-        metric = f'quorder_keep_wait_deadline_timestamp_seconds{{machine="{self.name}",consumer="{self.name}"}}'
-        self.assertEqual(self.cluster.metric(1, metric), deadline // 10**6)
+        self.assertRegex(self.ctl("keep", "status").output, f"WAITS FOR CONSUMER.*\n({self.name} +){{2}}20")
+        labels = f'{{machine="{self.name}",consumer="{self.name}"}}'
+        self.assertEqual(self.cluster.metric(1, "quorder_keep_wait_deadline_timestamp_seconds" + labels),
+                         deadline // 10**6)
         self.call("consumer.retry", name=self.name)
         self.assertEqual(self.work(), ["cancel"])
         self.cluster.advance(10)

@@ -19,7 +19,7 @@ from harness import forking, namespaces, needs, openapi, processes, recordings, 
 # send unusual input. With --thorough, all tests have it.
 SANITIZED = ("system/files/", "system/gate/access/", "system/gate/api/", "system/gate/server/",
              "system/gate/streams/", "system/members/port_test.py", "system/orders/bytes_test.py",
-             "system/orders/errors_test.py", "system/storage/flips_test.py")
+             "system/orders/errors_test.py", "system/orders/limits_test.py", "system/storage/flips_test.py")
 
 failed = []  # The failed tests of this process, which runs one class.
 

@@ -68,8 +68,7 @@ events:
 CREATE = "p-1 create parcel {key: a} -> SENT"
 
 
-@pytest.mark.slow
-class Flows(unittest.TestCase):
+class Files(unittest.TestCase):
     def setUp(self):
         held = tempfile.TemporaryDirectory()
         self.addCleanup(held.cleanup)
@@ -88,6 +87,9 @@ class Flows(unittest.TestCase):
         self.assertEqual(done.returncode, status, f"{words}: {done.stdout}{done.stderr}")
         return done.stdout, done.stderr
 
+
+@pytest.mark.slow
+class Flows(Files):
     @pytest.mark.long
     def test_shipped_definitions(self):
         """Each folder has all definitions that its machines refer to."""
@@ -256,3 +258,61 @@ class Flows(unittest.TestCase):
             test.send_signal(signal.SIGINT)
         self.assertEqual(test.returncode, -signal.SIGINT)
         harness.eventually(lambda: not list(place.iterdir()))
+
+
+class Versions(Files):
+    """Version 2 has a `migrate` section."""
+
+    RENAMED = (PARCEL.replace("HERE", "THERE").replace("count", "pieces").replace("bring", "deliver")
+               + "migrate: {states: {HERE: THERE}, attributes: {count: pieces}}\n")
+    PINNED = CREATE.replace("parcel", "parcel@1")
+
+    def second(self, *lines, machine=RENAMED):
+        return self.file(*lines, name="2.yaml", machine=machine.replace("version: 1", "version: 2"))
+
+    def test_earlier_rules_apply(self):
+        bounded = PARCEL.replace("{type: integer}", "{type: integer, max: 9}")
+        lines = "never p-1 where count > 9", "explore"
+        second = self.second(machine=PARCEL + "migrate: {default: {count: 0}}\n")
+        _, err = self.play(1, self.file(CREATE, *lines, machine=bounded), second)
+        self.assertIn("broken rule", err)
+        self.assertNotIn("pin", err)
+        self.play(0, self.file(self.PINNED, *lines, machine=bounded), second)
+
+    def test_a_pinned_order_is_searched(self):
+        _, err = self.play(1, self.file(self.PINNED, "never p-1 where count = 7", "explore"), self.second())
+        self.assertIn("p-1 bring {count: 7}", err)
+
+    def test_former_names(self):
+        sized = PARCEL.replace("attributes:\n", "attributes:\n  size: {type: enum, values: [S, M]}\n")
+        second = self.second(machine=self.RENAMED.replace(
+            "attributes:\n", "attributes:\n  size: {type: enum, values: [SMALL, M]}\n"))
+        flows = [("bring", [CREATE, "p-1 bring -> HERE"]), ("count", [CREATE, "p-1 = SENT {count: nil}"]),
+                 ("count", ["p-1 create parcel {key: a, count: 1} -> SENT"]),
+                 ("S", ["p-1 create parcel {key: a, size: S} -> SENT"]),
+                 ("HERE", [CREATE, "never p-1 = HERE"]), ("count", ["never p-1 where count > 1", CREATE])]
+        lines = [line for _, flow in flows for line in (*flow, "")]
+        _, err = self.play(1, self.file(*lines, machine=sized), second)
+        self.assertEqual(re.findall(r"no longer has `(\w+)`: .* pin it with `create parcel@1`\n", err),
+                         [name for name, _ in flows])
+        self.play(0, self.file(*(line.replace("parcel", "parcel@1") for line in lines), machine=sized), second)
+
+    def test_warning_about_the_latest_version(self):
+        first, second = self.file(self.PINNED), self.second()
+        out, err = self.play(0, "-o", "json", first, second)
+        self.assertEqual(err, f"{second}:3:10: warning: no flow ran on version 2; add a flow with "
+                              "`create parcel`\n")
+        self.assertIn("no flow ran", str(json.loads(out)[1]["warnings"]))
+        for lines in [CREATE], [self.PINNED, "p-1 @migrate -> SENT"], [CREATE, "wait 9d", "p-1 = nil"]:
+            self.assertEqual(self.play(0, first, self.second(*lines, machine=self.RENAMED + "keep: 1d\n"))[1], "")
+
+    def test_a_search_reaches_the_latest_version_through_an_effect(self):
+        shop = self.file("s-1 create shop {key: a} -> OPEN", "explore", name="shop.yaml", machine="""
+machine: shop
+version: 1
+initial: OPEN
+attributes: {key: {type: string, required: true}, parcel: {type: string}}
+states: {OPEN: {}, DONE: {final: true}}
+events: {send: {from: OPEN, to: DONE, then: [{create: parcel, id: parcel, with: [key]}]}}
+""")
+        self.assertEqual(self.play(0, shop, self.file(), self.second())[1], "")

@@ -148,7 +148,7 @@ class Renames(bags.Test):
         self.assertIn("too many", self.refused(209, upload, "shy", 3, "")["why"])
 
     def test_flows(self):
-        first = self.yaml(1, f"#> b create {self.name} -> NEW\n#> b pack -> PACKED{BAG}")
+        first = self.yaml(1, f"#> b create {self.name}@1 -> NEW\n#> b pack -> PACKED{BAG}")
         second = self.yaml(2, f"#> b create {self.name}@1 {{customer: c}} -> NEW\n#> b pack -> PACKED\n"
                               "#> wait 71h\n#> b @migrate -> READY {account: c}\n"
                               f"#> wait 1h\n#> b = DONE{RENAMED}", RENAMES)

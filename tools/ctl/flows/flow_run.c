@@ -89,6 +89,12 @@ flow_run_add_machine(struct flow_run *run, const struct machine *machine, struct
            rehearsal_put_compiled(run->rehearsal, machine_compiled(machine), source, error_out);
 }
 
+uint32_t
+flow_run_latest_number(const struct flow_run *run, struct bytes name)
+{
+    return rehearsal_machine(run->rehearsal, name)->number;
+}
+
 /* The actual result of one step of a flow (a test case, see flow.h). It has the same form as the
  * expected result in struct flow_step. */
 struct actual {
@@ -142,11 +148,11 @@ convert_map(const struct machine *machine, json_t *map, bool has_lists, struct b
     return is_valid;
 }
 
-/* Returns the machine that `params` names (for a creation), or else the machine of the order that
- * `params` names (for an event). Returns NULL if that machine or order does not exist. */
-static const struct machine *
-find_machine(struct flow_run *run, json_t *params)
+const struct machine *
+flow_run_machine(struct flow_run *run, const struct flow_step *step)
 {
+    json_t *params = step->params;
+    const char *id = json_string_value(json_object_get(params, "id"));
     const struct definition *definition = NULL;
     struct order_record record;
     const char *name = json_string_value(json_object_get(params, "machine"));
@@ -154,8 +160,7 @@ find_machine(struct flow_run *run, json_t *params)
         definition = registry_find(
             store_registry(rehearsal_store(run->rehearsal)), REGISTRY_STATE, bytes_text(name),
             (uint32_t)json_integer_value(json_object_get(params, "machine_version")));
-    } else {
-        const char *id = json_string_value(json_object_get(params, "id"));
+    } else if (id != NULL) {
         (void)rehearsal_order(run->rehearsal, bytes_text(id), &record, &definition);
     }
     return definition != NULL ? definition->machine : NULL;
@@ -166,7 +171,7 @@ find_machine(struct flow_run *run, json_t *params)
 static bool
 convert_attributes(struct flow_run *run, const struct flow_step *step, struct buf *why)
 {
-    const struct machine *machine = find_machine(run, step->params);
+    const struct machine *machine = flow_run_machine(run, step);
     const char *expected_error = step->is_refused ? json_string_value(step->word) : "";
     size_t why_size = why->size;
     if (machine == NULL ||
@@ -368,7 +373,7 @@ run_event(struct flow_run *run, const struct flow_step *step, struct buf *why)
     }
     const char *id = json_string_value(json_object_get(step->params, "id"));
     const struct machine *old =
-        json_object_get(step->params, "migration") != NULL ? find_machine(run, step->params) : NULL;
+        json_object_get(step->params, "migration") != NULL ? flow_run_machine(run, step) : NULL;
     if (old != NULL) {
         json_set(step->params, "machine_version",
                  json_natural(machine_version(
@@ -379,12 +384,12 @@ run_event(struct flow_run *run, const struct flow_step *step, struct buf *why)
     }
     bool is_equal = compare_result(step, &actual, why);
     const char *machine = json_string_value(json_object_get(step->params, "machine"));
-    if (!is_equal && machine != NULL && find_machine(run, step->params) == NULL) {
+    if (!is_equal && machine != NULL && flow_run_machine(run, step) == NULL) {
         buf_format(why, "; add the file of %sthe machine `%s` to the command",
                    json_object_get(step->params, "machine_version") != NULL ? "this version of "
                                                                             : "",
                    machine);
-    } else if (!is_equal && strcmp(id, "never") == 0 && find_machine(run, step->params) == NULL) {
+    } else if (!is_equal && strcmp(id, "never") == 0 && flow_run_machine(run, step) == NULL) {
         buf_format(why, "; this line sends an event to the order `never`, but a rule has the form "
                         "`never ID = STATE`");
     }

@@ -35,6 +35,13 @@ struct rehearsal *flow_run_rehearsal(struct flow_run *run);
 bool flow_run_add_machine(struct flow_run *run, const struct machine *machine, struct bytes source,
                           struct machine_error *error_out);
 
+/* Returns the number of the latest definition of a machine that has been added. */
+uint32_t flow_run_latest_number(const struct flow_run *run, struct bytes name);
+
+/* Returns the version of the machine that a step creates an order of, or that its order has.
+ * Returns NULL if there is no such machine or order. */
+const struct machine *flow_run_machine(struct flow_run *run, const struct flow_step *step);
+
 /* Runs a step. If the result is not the expected one, appends the expected and the actual result to
  * `why`, without a full stop, and returns false. Modifies the step: its attribute values are
  * converted to the types that the machine declares. */

@@ -6,12 +6,14 @@
 #include "flows/explore/lines.h"
 #include "flows/explore/report.h"
 #include "flows/explore/search.h"
+#include "flows/former.h"
 #include "flows/losses.h"
 #include "tools/json.h"
 
 struct playing {
     const char *path;
     const struct samples *samples;
+    bool *has_orders;
     struct played *played;
     struct flow_run *run;
     struct never_rules rules;
@@ -72,7 +74,7 @@ report_losses(struct playing *playing)
 }
 
 struct playing *
-play_begin(struct flow_run *run, const char *path, const struct samples *samples,
+play_begin(struct flow_run *run, const char *path, const struct samples *samples, bool *has_orders,
            struct played *played)
 {
     struct playing *playing = mem_alloc(sizeof *playing);
@@ -83,10 +85,22 @@ play_begin(struct flow_run *run, const char *path, const struct samples *samples
                                 .lines = json_array(),
                                 .losses = json_array(),
                                 .is_ok = true};
+    playing->has_orders = has_orders;
     rehearsal_watch(flow_run_rehearsal(run), check_rules, playing);
     rehearsal_watch_losses(flow_run_rehearsal(run), count_loss, playing);
     played->flows++;
     return playing;
+}
+
+static void
+note_definitions(struct playing *playing)
+{
+    struct arena arena = {0};
+    const struct situation *situation = situation_read(flow_run_rehearsal(playing->run), &arena);
+    for (uint32_t i = 0; i < situation->orders_count; i++) {
+        playing->has_orders[situation->orders[i]->definition->number] = true;
+    }
+    arena_free(&arena);
 }
 
 static void
@@ -109,6 +123,9 @@ run_step(struct playing *playing, const struct flow_step *step, uint32_t line, s
     const int64_t begin = rehearsal_now(rehearsal);
     struct buf why = {0};
     playing->line = line;
+    if (step->kind == FLOW_WAIT || step->kind == FLOW_WAIT_UNTIL) {
+        note_definitions(playing); /* `keep` may remove the orders. */
+    }
     bool has_passed = flow_run_step(playing->run, step, &why);
     report_losses(playing);
     if (playing->is_broken) { /* A timeout has broken a rule, which has ended the wait. */
@@ -117,6 +134,7 @@ run_step(struct playing *playing, const struct flow_step *step, uint32_t line, s
         lines_add_text(playing->lines, text);
     }
     if (!has_passed) {
+        former_explain(flow_run_machine(playing->run, step), text, &why);
         add_failure(playing, line, buf_bytes(&why), NULL);
     } else if (!check_rules(playing)) {
         add_failure_of_rule(playing);
@@ -130,7 +148,7 @@ run_search(struct playing *playing, const struct flow_step *step, uint32_t line)
     json_t *result = json_pack("{sI}", "line", (json_int_t)line);
     (void)json_object_update_new(result,
                                  search_run(flow_run_rehearsal(playing->run), step, &playing->rules,
-                                            playing->samples, playing->lines));
+                                            playing->samples, playing->lines, playing->has_orders));
     json_add(playing->played->explorations, result);
     const char *reason = json_string_value(json_object_get(result, "reason"));
     if (reason != NULL) {
@@ -177,6 +195,7 @@ play_end(struct playing *playing)
     if (playing->is_ok && !never_check_orders(&playing->rules, false)) {
         add_failure_of_rule(playing);
     }
+    note_definitions(playing);
     playing->played->passed += playing->is_ok ? 1 : 0;
     never_free(&playing->rules);
     json_decref(playing->lines);

@@ -20,9 +20,10 @@ struct played {
 
 struct playing;
 
-/* Begins a flow. Takes ownership of `run`, and borrows the other arguments until play_end(). */
+/* Begins a flow. Takes ownership of `run`, and borrows the other arguments until play_end().
+ * Sets `has_orders`, by its number, for each definition of which the flow has an order. */
 struct playing *play_begin(struct flow_run *run, const char *path, const struct samples *samples,
-                           struct played *played);
+                           bool *has_orders, struct played *played);
 /* Runs a line, as flow_next() returns it. After a failure in the flow, only checks its syntax. */
 void play_line(struct playing *playing, uint32_t line, struct bytes text);
 void play_end(struct playing *playing); /* NULL is allowed. */

@@ -30,6 +30,8 @@ struct test {
     struct file **by_version;
     uint32_t count;
     struct samples samples;
+    /* By the number of a definition, which is the same in each run: a flow had an order of it. */
+    bool has_orders[QO_DEFINITIONS_MAX];
 };
 
 /* -- Files ------------------------------------------------------------------------------------- */
@@ -171,11 +173,10 @@ print_warnings(struct test *test)
 
 /* -- Flows ------------------------------------------------------------------------------------- */
 
-/* Opens a run (flow_run.h) for one flow of `own`, and adds the machines of all files to it. It
- * omits later versions of its machine from the next `migrate` on, whose names the flow cannot know.
+/* Opens a run (flow_run.h) for one flow, and adds the machines of all files to it.
  * On failure, prints the problem, sets the exit status and returns NULL. */
 static struct flow_run *
-open_run(const struct test *test, const struct machine *own, int *status_out)
+open_run(const struct test *test, int *status_out)
 {
     struct flow_run *run = flow_run_open();
     if (run == NULL) {
@@ -183,16 +184,9 @@ open_run(const struct test *test, const struct machine *own, int *status_out)
         *status_out = EXIT_ERROR;
         return NULL;
     }
-    bool is_migrated = false;
     for (uint32_t i = 0; i < test->count; i++) {
         struct machine_error error;
         const struct file *file = test->by_version[i];
-        bool is_later = bytes_equal(machine_name(file->machine), machine_name(own)) &&
-                        machine_version(file->machine) > machine_version(own);
-        is_migrated = is_migrated || (is_later && lineage_has_migration(file->machine));
-        if (is_later && is_migrated) {
-            continue;
-        }
         if (!flow_run_add_machine(run, file->machine, buf_bytes(&file->text), &error)) {
             fprintf(stderr, "%s:%u:%u: %s\n", file->path, error.line, error.column, error.why);
             flow_run_close(run);
@@ -205,7 +199,7 @@ open_run(const struct test *test, const struct machine *own, int *status_out)
 
 /* Returns EXIT_OK even if flows have failed: `file` contains the failures. */
 static int
-run_file(const struct test *test, struct file *file)
+run_file(struct test *test, struct file *file)
 {
     struct flow_reader reader = {.rest = buf_bytes(&file->text)};
     struct playing *playing = NULL;
@@ -214,19 +208,52 @@ run_file(const struct test *test, struct file *file)
     while (flow_next(&reader, &text)) {
         if (reader.flow != file->played.flows) {
             play_end(playing);
-            struct flow_run *run = open_run(test, file->machine, &status);
+            struct flow_run *run = open_run(test, &status);
             if (run == NULL) {
                 return status;
             }
-            playing = play_begin(run, file->path, &test->samples, &file->played);
+            playing = play_begin(run, file->path, &test->samples, test->has_orders, &file->played);
         }
         play_line(playing, reader.line, text);
     }
     play_end(playing);
-    if (playing == NULL && lineage_has_migration(file->machine)) {
-        flow_run_close(
-            open_run(test, file->machine, &status)); /* Checks it, even without a flow. */
+    return status;
+}
+
+/* Reports whether the file has the last of several versions of its machine. */
+static bool
+is_latest_of_several(struct test *test, const struct file *file)
+{
+    const struct bytes name = machine_name(file->machine);
+    bool has_earlier = false;
+    for (const struct file *other = test->files; other < test->files + test->count; other++) {
+        has_earlier |= bytes_equal(machine_name(other->machine), name) &&
+                       machine_version(other->machine) < machine_version(file->machine);
     }
+    return has_earlier && find_latest(test, name) == file->machine;
+}
+
+/* Pinned flows pass whatever the latest version does, although it gets all new orders. */
+static int
+warn_of_untested(struct test *test, struct file *file)
+{
+    int status = EXIT_OK;
+    struct flow_run *run = is_latest_of_several(test, file) ? open_run(test, &status) : NULL;
+    const struct bytes name = machine_name(file->machine);
+    if (run != NULL && !test->has_orders[flow_run_latest_number(run, name)]) {
+        struct machine_findings *findings = &file->findings;
+        struct machine_error warning = {.line = machine_version_line(file->machine),
+                                        .column = machine_version_column(file->machine)};
+        (void)snprintf(warning.why, sizeof warning.why,
+                       "no flow ran on version %u; add a flow with `create %.*s`",
+                       machine_version(file->machine), BYTES_FORMAT(name));
+        fprintf(stderr, "%s:%u:%u: warning: %s\n", file->path, warning.line, warning.column,
+                warning.why);
+        if (findings->warnings_count < MACHINE_FINDINGS_MAX) {
+            findings->warnings[findings->warnings_count++] = warning;
+        }
+    }
+    flow_run_close(run);
     return status;
 }
 
@@ -294,6 +321,7 @@ int
 run_machine_test(struct ctl *ctl)
 {
     struct test test = {.files = NULL};
+    bool has_failed = false;
     /* Flows use a real store, whose routine log messages would clutter the output. */
     log_set_level(LOG_ERROR);
     int status = read_files(&test, ctl);
@@ -302,6 +330,11 @@ run_machine_test(struct ctl *ctl)
     }
     for (uint32_t i = 0; i < test.count && status == EXIT_OK; i++) {
         status = run_file(&test, &test.files[i]);
+        has_failed |= test.files[i].played.passed < test.files[i].played.flows;
+    }
+    /* A flow may have failed before it created its order. */
+    for (uint32_t i = 0; i < test.count && status == EXIT_OK && !has_failed; i++) {
+        status = warn_of_untested(&test, &test.files[i]);
     }
     if (status == EXIT_OK) {
         status = print_result(ctl, &test);

@@ -289,8 +289,13 @@ choices_open(struct rehearsal *rehearsal, const struct situation *start,
     bool reads_actor = false;
     for (uint32_t i = 0; i < count; i++) {
         const struct definition *definition = registry_get(registry, REGISTRY_STATE, i);
-        /* The orders of flows have the latest version of their machine. */
-        if (rehearsal_machine(rehearsal, machine_name(definition->machine)) == definition) {
+        /* Effects create orders of the latest version, but the flow can pin an earlier one. */
+        bool is_used =
+            rehearsal_machine(rehearsal, machine_name(definition->machine)) == definition;
+        for (uint32_t n = 0; n < start->orders_count; n++) {
+            is_used |= start->orders[n]->definition == definition;
+        }
+        if (is_used) {
             choices->plans[i] = (struct plan){.definition = definition, .choices = choices};
             reads_actor = reads_actor || probe_reads_actor(definition->machine);
         }

@@ -1,6 +1,7 @@
 /* See never.h. Thread: main. */
 #include "flows/explore/never.h"
 
+#include "flows/former.h"
 #include "tools/json.h"
 
 struct never_part {
@@ -74,6 +75,7 @@ compile_part(struct never_rules *rules, struct never_part *part,
         if (part->state_index < 0) {
             buf_format(blame_rule(rules, part, true), "machine %.*s has no state `%.*s`",
                        BYTES_FORMAT(machine_name(machine)), BYTES_FORMAT(part->state));
+            former_explain(machine, part->state, &rules->why);
             return false;
         }
     } else {
@@ -87,6 +89,7 @@ compile_part(struct never_rules *rules, struct never_part *part,
                     &rules->why,
                     "; `where` must be the last part of a rule, so put `ID = STATE` before it");
             }
+            former_explain(machine, part->where, &rules->why);
             return false;
         }
     }

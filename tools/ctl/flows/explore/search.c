@@ -58,6 +58,7 @@ struct search {
 
     struct buf reason; /* Empty until the search fails. */
     json_t *flow;
+    bool *has_orders;
     bool has_flow, has_trap;
 };
 
@@ -173,6 +174,7 @@ note_new_orders(struct search *search, const struct situation *before,
 {
     for (uint32_t i = 0; i < after->orders_count; i++) {
         const struct situation_order *order = after->orders[i];
+        search->has_orders[order->definition->number] = true;
         if ((before != NULL && situation_find_name(before, order->name) != NULL) ||
             !is_chosen(search, order)) {
             continue;
@@ -564,7 +566,7 @@ json_of_search(const struct search *search, bool has_tried_all)
 
 json_t *
 search_run(struct rehearsal *rehearsal, const struct flow_step *step, struct never_rules *rules,
-           const struct samples *samples, json_t *flow)
+           const struct samples *samples, json_t *flow, bool *has_orders)
 {
     struct search search = {
         .rehearsal = rehearsal,
@@ -574,6 +576,7 @@ search_run(struct rehearsal *rehearsal, const struct flow_step *step, struct nev
         .ids = json_object_get(step->params, "ids"),
         .progress_at = isatty(STDERR_FILENO) == 1 ? clock_monotonic_us() + PROGRESS_US : 0,
         .flow = flow};
+    search.has_orders = has_orders;
     search.has_appeared = arena_zalloc(&search.arena, json_array_size(search.ids) * sizeof(bool));
     search.start = situation_read(rehearsal, &search.arena);
     search.choices = choices_open(rehearsal, search.start, samples, rules);

@@ -23,8 +23,9 @@
 
 /* Runs a FLOW_EXPLORE step. Returns the object for `explorations` in the JSON output, without its
  * `line`. After a failure, it has `reason`. If a sequence shows the failure, its steps are appended
- * to `flow`, and the object has this list as `flow`. */
+ * to `flow`, and the object has this list as `flow`. Sets `has_orders` like play_begin(). */
 json_t *search_run(struct rehearsal *rehearsal, const struct flow_step *step,
-                   struct never_rules *rules, const struct samples *samples, json_t *flow);
+                   struct never_rules *rules, const struct samples *samples, json_t *flow,
+                   bool *has_orders);
 
 #endif

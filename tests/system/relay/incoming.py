@@ -116,6 +116,7 @@ class Common:
         bad = {line("i-3", "send"): "not_found", line("i-1", "fly"): "invalid_transition",
                b"\xff\x00{": "bad_request", b"[]": "bad_request", line("x" * 200): "bad_request",
                line("i-4", color=1): "bad_request", line("i-5", attributes={"due": "soon"}): "bad_request",
+               json.dumps({"op": "amend", "id": "i-1", "reason": "r"}).encode(): "bad_request",
                line("i-6", reason="x" * 400000): "bad_request"}
         running = self.into("lines", watched=True)
         running.says("waiting for the")

@@ -7,6 +7,9 @@
  * file has none, the request id of the command followed by the line number. So if the command is
  * repeated with the same file and --request-id, it has no second effect.
  *
+ * libquorder sends amendments only in an atomic batch. So an independent one is a request of its
+ * own, after the lines before it have finished.
+ *
  * Thread: main.
  */
 #include <stdio.h>
@@ -14,6 +17,7 @@
 #include <string.h>
 
 #include "calls.h"
+#include "cli/consent.h"
 #include "cli/failures.h"
 #include "cli/hints.h"
 #include "cli/output.h"
@@ -32,8 +36,9 @@ struct batch {
     struct operations list;
     bool is_numbered; /* A line may have several operations, so messages count items instead. */
     bool has_unprinted_id; /* The command's request id is generated, and no line has used it yet. */
+    uint32_t accepted;     /* The hazards of --accept. */
     json_t *rows;
-    bool has_unknown, has_refused, has_failed; /* Outcomes so far. */
+    bool has_unknown, has_refused, has_failed, has_hazard; /* Outcomes so far. */
 };
 
 /* -- Results --------------------------------------------------------------------------------- */
@@ -62,8 +67,9 @@ describe_missing(struct batch *batch, unsigned long index, const struct qo_failu
     return message;
 }
 
-static void
-set_row(struct batch *batch, uint32_t index, const struct qo_item *item)
+/* Gives a line its row, which has no result yet. */
+static json_t *
+begin_row(struct batch *batch, uint32_t index)
 {
     json_t *row = json_object();
     struct line *line = &batch->list.lines[index];
@@ -75,8 +81,18 @@ set_row(struct batch *batch, uint32_t index, const struct qo_item *item)
         json_set(row, "item", json_natural(line->number));
     }
     json_set(row, "id", json_text(operation->id));
-    json_set(row, "request_id",
-             json_text(request_id != NULL ? request_id : batch->ctl->request_id));
+    if (!batch->ctl->dry_run) {
+        json_set(row, "request_id",
+                 json_text(request_id != NULL ? request_id : batch->ctl->request_id));
+    }
+    line->row = row;
+    return row;
+}
+
+static void
+set_row(struct batch *batch, uint32_t index, const struct qo_item *item)
+{
+    json_t *row = begin_row(batch, index);
     if (item->outcome == QO_OUTCOME_OK) {
         json_set(row, "receipt", json_of_receipt(item->receipt));
     } else {
@@ -96,8 +112,8 @@ set_row(struct batch *batch, uint32_t index, const struct qo_item *item)
         bool is_refused = ctl_exit_status(item->outcome, item->failure->code) == EXIT_REFUSED;
         batch->has_refused = batch->has_refused || is_refused;
         batch->has_failed = batch->has_failed || !is_refused;
+        batch->has_hazard = batch->has_hazard || item->failure->code == QO_CODE_NEEDS_CONSENT;
     }
-    line->row = row;
 }
 
 /* Returns the index of the operation that caused a failure, or `count` if the failure does not
@@ -115,6 +131,90 @@ find_failed_operation(const struct qo_failure *failure, uint32_t count)
     char *end;
     unsigned long index = strtoul(failure->field + sizeof prefix - 1, &end, 10);
     return *end == ']' ? index : count;
+}
+
+/* -- Amendments ------------------------------------------------------------------------------ */
+
+static void
+set_json_param(struct qo_request *request, const char *key, json_t *value)
+{
+    struct buf packed = {0};
+    (void)json_to_messagepack(value, &packed); /* After a failure, the call reports the key. */
+    (void)qo_request_set_raw(request, key, packed.data, packed.size);
+    buf_free(&packed);
+}
+
+/* Sends an atomic batch that has amendments. */
+static struct qo_result *
+call_with_amendments(struct batch *batch, bool accepts_stock)
+{
+    json_t *operations = json_array();
+    for (uint32_t i = 0; i < batch->list.count; i++) {
+        json_t *params = operations_params(&batch->list.lines[i]);
+        if (accepts_stock && operations_is_amendment(params)) {
+            json_set(params, "accept", json_pack("[s]", hazard_name(HAZARD_STOCK)));
+        }
+        json_add(operations, params);
+    }
+    struct qo_request *request = qo_request_new("order.batch", QO_EFFECT_WRITE);
+    (void)qo_request_set_boolean(request, "atomic", true);
+    (void)qo_request_set_text(request, "request_id", batch->ctl->request_id);
+    set_json_param(request, "operations", operations);
+    struct qo_result *result = ctl_call(batch->ctl, request);
+    qo_request_free(request);
+    json_decref(operations);
+    return result;
+}
+
+/* Reports whether the following lines would fail in the same way. */
+static bool
+is_general_failure(const struct qo_item *item)
+{
+    const struct qo_failure *failure = item->failure;
+    bool is_foreign = failure->needs != NULL && strcmp(failure->needs, "machine") == 0;
+    return ctl_exit_status(item->outcome, failure->code) != EXIT_REFUSED && !is_foreign &&
+           failure->code != QO_CODE_BAD_REQUEST && failure->code != QO_CODE_NOT_FOUND;
+}
+
+/* Sends the only line of the list, which is a valid amendment. */
+static int
+send_amendment(struct batch *batch)
+{
+    struct ctl *ctl = batch->ctl;
+    struct qo_request *request = qo_request_new("order.amend", QO_EFFECT_WRITE);
+    json_t *params = operations_params(&batch->list.lines[0]), *value = NULL;
+    const char *key = NULL;
+    (void)json_object_del(params, "op");
+    (void)json_object_del(params, "request_id");
+    json_object_foreach(params, key, value)
+    {
+        set_json_param(request, key, value);
+    }
+    json_decref(params);
+    if (ctl->dry_run) {
+        (void)qo_request_set_boolean(request, "dry_run", true);
+    } else {
+        (void)qo_request_set_text(request, "request_id", batch->list.items[0].request_id);
+    }
+    struct qo_result *result = consent_call(ctl, request, batch->accepted);
+    qo_request_free(request);
+    if (result == NULL) {
+        return EXIT_ERROR;
+    }
+    int status = EXIT_OK;
+    const struct qo_item item = {.outcome = qo_result_outcome(result),
+                                 .failure = qo_result_failure(result)};
+    if (item.outcome == QO_OUTCOME_OK) {
+        json_set(begin_row(batch, 0), ctl->dry_run ? "order" : "receipt", json_of_result(result));
+    } else {
+        set_row(batch, 0, &item);
+        if (is_general_failure(&item)) {
+            ctl_explain_failure(ctl, item.outcome, item.failure, ctl->request_id);
+            status = ctl_exit_status(item.outcome, item.failure->code);
+        }
+    }
+    qo_result_free(result);
+    return status;
 }
 
 /* -- Sending --------------------------------------------------------------------------------- */
@@ -136,6 +236,29 @@ check_atomic(const struct batch *batch)
     return EXIT_OK;
 }
 
+static struct qo_result *
+call_atomic(struct batch *batch)
+{
+    bool has_amendment = false;
+    for (uint32_t i = 0; i < batch->list.count; i++) {
+        has_amendment |= batch->list.items[i].method == QO_METHOD_NAMED;
+    }
+    if (!has_amendment) {
+        return ctl_call(batch->ctl, &(struct qo_request){.method = QO_METHOD_BATCH,
+                                                         .operations = batch->list.items,
+                                                         .operations_count = batch->list.count,
+                                                         .atomic = true,
+                                                         .request_id = batch->ctl->request_id});
+    }
+    /* Like consent_call(), sends `accept` only on demand. */
+    struct qo_result *result = call_with_amendments(batch, false);
+    if (result != NULL && qo_result_code(result) == QO_CODE_NEEDS_CONSENT && batch->accepted != 0) {
+        qo_result_free(result);
+        result = call_with_amendments(batch, true);
+    }
+    return result;
+}
+
 static int
 send_atomic(struct batch *batch)
 {
@@ -143,22 +266,17 @@ send_atomic(struct batch *batch)
     if (status != EXIT_OK) {
         return status;
     }
-    struct qo_request request = {.method = QO_METHOD_BATCH,
-                                 .operations = batch->list.items,
-                                 .operations_count = batch->list.count,
-                                 .atomic = true,
-                                 .request_id = batch->ctl->request_id};
-    struct qo_result *result = ctl_call(batch->ctl, &request);
+    struct qo_result *result = call_atomic(batch);
     if (result == NULL) {
         return EXIT_ERROR;
     }
     enum qo_outcome outcome = qo_result_outcome(result);
     if (outcome == QO_OUTCOME_OK) {
-        size_t count = 0;
-        const struct qo_item *items = qo_result_items(result, &count);
-        for (uint32_t i = 0; i < count && i < batch->list.count; i++) {
-            set_row(batch, i, &items[i]);
+        json_t *results = json_of_key(result, "results");
+        for (uint32_t i = 0; i < batch->list.count; i++) {
+            (void)json_object_update(begin_row(batch, i), json_array_get(results, i));
         }
+        json_decref(results);
     } else { /* One failure for the whole batch. */
         struct qo_failure failure = *qo_result_failure(result);
         unsigned long index = find_failed_operation(&failure, batch->list.count);
@@ -228,12 +346,19 @@ send_independent(struct batch *batch)
 {
     int status = EXIT_OK;
     for (uint32_t i = 0; i < batch->list.count; i++) {
-        if (batch->list.lines[i].problem != NULL) {
-            const struct qo_failure failure = {.code = QO_CODE_BAD_REQUEST,
-                                               .message = batch->list.lines[i].problem};
+        const char *problem = batch->list.lines[i].problem;
+        if (problem == NULL && batch->ctl->dry_run &&
+            batch->list.items[i].method != QO_METHOD_NAMED) {
+            problem = "--dry-run can check only amendments.";
+        }
+        if (problem != NULL) {
+            const struct qo_failure failure = {.code = QO_CODE_BAD_REQUEST, .message = problem};
             set_row(batch, i,
                     &(struct qo_item){.outcome = QO_OUTCOME_REFUSED, .failure = &failure});
         }
+    }
+    if (batch->list.items[0].method == QO_METHOD_NAMED && batch->list.lines[0].row == NULL) {
+        return send_amendment(batch);
     }
     while (!send_remaining(batch, &status)) {
     }
@@ -247,7 +372,7 @@ print_rows(struct batch *batch)
         {batch->is_numbered ? "ITEM" : "LINE", batch->is_numbered ? "item" : "line", TABLE_PLAIN},
         {"ID", "id", TABLE_PLAIN},
         {"EVENT", "event", TABLE_PLAIN},
-        {"TO", "to", TABLE_PLAIN},
+        {"TO", batch->ctl->dry_run ? "state" : "to", TABLE_PLAIN},
         {"VERSION", "version", TABLE_PLAIN},
         {"SEQ", "seq", TABLE_PLAIN},
         {"CODE", "code", TABLE_PLAIN},
@@ -256,11 +381,11 @@ print_rows(struct batch *batch)
     size_t index = 0;
     json_t *row = NULL;
     if (batch->ctl->format == FORMAT_TABLE) {
-        /* Copies the keys of `receipt` and `error` into the row, where the columns can find
-         * them. */
+        /* Copies the keys of the result into the row, where the columns can find them. */
         json_array_foreach(batch->rows, index, row)
         {
             (void)json_object_update_missing(row, json_object_get(row, "receipt"));
+            (void)json_object_update_missing(row, json_object_get(row, "order"));
             (void)json_object_update_missing(row, json_object_get(row, "error"));
         }
     }
@@ -307,6 +432,15 @@ add_batch_line(struct batch *batch, const struct item *item)
     }
 }
 
+/* Reports whether the item cannot join the lines that have been read. */
+static bool
+needs_new_request(const struct operations *list, const struct item *item)
+{
+    return !list->is_atomic && list->count > 0 &&
+           (list->count == QO_OPERATIONS_MAX || list->bytes + item->size > LINES_BYTES_MAX ||
+            list->items[0].method == QO_METHOD_NAMED || operations_is_amendment(item->value));
+}
+
 static int
 send_all(struct batch *batch, struct items *items)
 {
@@ -323,9 +457,7 @@ send_all(struct batch *batch, struct items *items)
             json_decref(item.value);
             return EXIT_USAGE;
         }
-        if (batch->list.count == QO_OPERATIONS_MAX ||
-            (!batch->list.is_atomic && batch->list.count > 0 &&
-             batch->list.bytes + item.size > LINES_BYTES_MAX)) {
+        if (needs_new_request(&batch->list, &item)) {
             status = send_batch(batch);
         }
         if (status == EXIT_OK) {
@@ -353,6 +485,11 @@ send_all(struct batch *batch, struct items *items)
 static int
 print_batch_summary(struct batch *batch, int status)
 {
+    if (batch->has_hazard) {
+        (void)fflush(stdout);
+        fprintf(stderr, "Amendments with the hazard `stock` were refused. If you intend them, add "
+                        "--accept stock\n");
+    }
     if (status == EXIT_OK && batch->has_unknown) {
         struct buf command = {0};
         repeat_put_command(batch->ctl, batch->ctl->request_id, &command);
@@ -388,6 +525,15 @@ int
 run_order_batch(struct ctl *ctl)
 {
     char why[INPUT_WHY_SIZE];
+    uint32_t accepted = 0;
+    if (!consent_read(ctl, 1U << HAZARD_STOCK, &accepted)) {
+        return EXIT_USAGE;
+    }
+    if (ctl->dry_run && ctl->given[KEY_ATOMIC]) {
+        fprintf(stderr,
+                "quorderctl order batch: --dry-run checks each line alone; omit --atomic.\n");
+        return EXIT_USAGE;
+    }
     struct input *input = input_open(ctl->arguments[0], ctl->encoding, why);
     if (input == NULL) {
         fprintf(stderr, "quorderctl: '%s' %s.\n", ctl->arguments[0], why);
@@ -399,10 +545,12 @@ run_order_batch(struct ctl *ctl)
     batch->list.lookups = (struct operations_lookups){find_batch_machine, call_for_batch, batch};
     batch->cache.ctl = ctl;
     batch->list.is_atomic = ctl->given[KEY_ATOMIC];
+    batch->list.allows_amendments = true;
+    batch->accepted = accepted;
     batch->rows = json_array();
     if (batch->list.is_atomic) {
         ctl_make_request_id(ctl, "request id");
-    } else if (ctl->request_id == NULL) {
+    } else if (ctl->request_id == NULL && !ctl->dry_run) {
         entropy_hex(ctl->request_id_made, sizeof ctl->request_id_made);
         ctl->request_id = ctl->request_id_made;
         batch->has_unprinted_id = true;

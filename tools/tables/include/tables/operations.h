@@ -5,6 +5,9 @@
  * description of the problem, and the other lines are not affected. Attributes are converted last,
  * when the machines of all orders are known.
  *
+ * struct qo_operation cannot express an amendment. Its `method` is QO_METHOD_NAMED, and the caller
+ * sends operations_params() instead.
+ *
  * Thread: one in the process (tools/times.h). Memory: lines are valid until operations_clear().
  */
 #ifndef TOOLS_OPERATIONS_H
@@ -23,6 +26,7 @@ enum { LINES_BYTES_MAX = (int)QO_MESSAGE_MAX / 8 * 3 };
 struct line {
     json_t *json; /* The value that was added. The operation's strings point into it. */
     struct qo_attributes *attributes;
+    json_t *values;        /* The same attributes as JSON. */
     uint64_t number, line; /* As in struct item (tables/items.h). */
     int64_t now_us;        /* The time that `now` means in attributes; 0: the clock. */
     char request_id[QO_REQUEST_ID_MAX + 1];
@@ -44,6 +48,8 @@ struct operations {
      * caller sets the missing ids. */
     const char *request_id;
     bool is_atomic;
+    /* The relay leaves this unset: a message must not bypass the rules of a machine. */
+    bool allows_amendments;
     struct line lines[QO_OPERATIONS_MAX];
     struct qo_operation items[QO_OPERATIONS_MAX]; /* items[i] is the operation in lines[i]. */
     uint32_t count;
@@ -55,6 +61,10 @@ void operations_add(struct operations *list, const struct item *item);
 /* Converts the attributes of all lines to the types that the machines declare. */
 void operations_convert(struct operations *list);
 void operations_clear(struct operations *list);
+
+bool operations_is_amendment(const json_t *value);
+/* Returns a valid, converted line as a new object with the keys of an operation of order.batch. */
+json_t *operations_params(const struct line *line);
 
 /* `text` is the `message` or `field` of an error from a node. Returns it without the indexes of
  * operations, which mean nothing to the user: `operations[3].id` becomes `id`. If the node has

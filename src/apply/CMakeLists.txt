@@ -11,7 +11,8 @@ qo_module(apply
         request_ids/pages.c request_ids/request_content.c request_ids/request_ids.c request_ids/undone.c
         resources/claims.c resources/movements.c resources/resource.c
         retention/forget.c retention/forget_due.c retention/keep.c retention/personal.c
-        versions/amend.c versions/definition.c versions/hazards.c versions/migration.c versions/schedule.c
+        versions/amend.c versions/definition.c versions/hazards.c versions/migration.c
+        versions/origin.c versions/schedule.c
     HEADERS
         include/apply/apply.h include/apply/audit.h include/apply/consumer.h include/apply/entry.h
         include/apply/forget_due.h include/apply/hazards.h include/apply/migration.h

@@ -16,13 +16,13 @@ qo_module(machine
         language/formula.c language/months.c language/quantity.c language/read.c language/read_attribute.c
         language/read_event.c language/read_owners.c language/read_resources.c language/read_rule.c language/read_state.c
         language/read_values.c language/scalars.c language/term.c language/tree.c language/words.c language/read_migrate.c
-            versions/aliases.c versions/assured.c versions/compare.c versions/holder.c versions/link.c versions/migrate.c
+            versions/aliases.c versions/assured.c versions/compare.c versions/holder.c versions/link.c versions/migrate.c versions/replaces.c
         versions/changes.c versions/excerpt.c
     HEADERS
         include/machine/diagram.h include/machine/machine.h include/machine/outline.h include/machine/owners.h
         include/machine/changes.h include/machine/events.h include/machine/links.h include/machine/translate.h
         include/machine/match.h include/machine/probe.h include/machine/rules.h include/machine/types.h
-            include/machine/dates.h include/machine/holder.h include/machine/lineage.h
+            include/machine/dates.h include/machine/holder.h include/machine/lineage.h include/machine/replaces.h
     USES_IN_HEADERS common
     USES wire
     LINKS PkgConfig::YAML)

@@ -93,7 +93,8 @@ uint32_t
 machine_level(struct bytes compiled)
 {
     QO_PRE(compiled.size > COMPILED_HEADER_SIZE);
-    return compiled.data[0] >= COMPILED_FORMAT_9         ? FEATURE_ADD_MONTHS
+    return compiled.data[0] >= COMPILED_FORMAT_10        ? FEATURE_REPLACES
+           : compiled.data[0] >= COMPILED_FORMAT_9       ? FEATURE_ADD_MONTHS
            : compiled.data[0] >= COMPILED_FORMAT_8       ? FEATURE_LATE_RENAMES
            : compiled.data[0] >= COMPILED_FORMAT_7       ? FEATURE_MIGRATIONS
            : compiled.data[0] >= COMPILED_FORMAT_6       ? FEATURE_OWNERS

@@ -19,6 +19,8 @@ struct machine {
     char checksum[2 * sizeof(struct sha256) + 1];
     /* Set by lineage_link(). A version without a rename shares the aliases of the one before. */
     const struct machine *before;
+    const struct machine
+        *replacing;                /* The newest version up to this one with `replaces`, or NULL. */
     const struct aliases *aliases; /* By enum lineage_part. NULL if nothing was ever renamed. */
     struct aliases *own_aliases;
     /* `migrate` has a name that the version before does not have. */

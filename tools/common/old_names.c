@@ -5,6 +5,7 @@
 
 #include "machine/holder.h"
 #include "machine/lineage.h"
+#include "machine/replaces.h"
 #include "tools/json.h"
 
 /* Returns linked copies of the versions, because the caller may share the originals. Linking starts
@@ -91,6 +92,23 @@ find_name_before(const struct machine *latest, const struct machine *step,
     return old.data != NULL ? old : machine_attribute_name(step, (uint16_t)held);
 }
 
+/* Maps the values of the version before `first` to their names in `version`. Unlike one step back,
+ * this follows `replaces`, whose effect depends on the order's version. */
+static json_t *
+trace_values(const struct machine *latest, const struct machine *first,
+             const struct machine *version, struct bytes name)
+{
+    json_t *values = json_object();
+    for (const struct machine *step = version; step != lineage_before(first);
+         step = lineage_before(step)) {
+        if (lineage_has_migration(step) &&
+            !replaces_skips(machine_version(first) - 1, version, step)) {
+            values = undo_value_renames(step, holder_find(latest, step, version, name), values);
+        }
+    }
+    return values;
+}
+
 static void
 add_rows(json_t *table, const struct machine *latest, const struct machine *version,
          struct bytes name)
@@ -98,7 +116,12 @@ add_rows(json_t *table, const struct machine *latest, const struct machine *vers
     json_t *values = json_object();
     for (const struct machine *step = version; step != NULL && machine_version(step) > 1;
          step = lineage_before(step)) {
-        values = undo_value_renames(step, holder_find(latest, step, version, name), values);
+        if (replaces_newest(version) == NULL) {
+            values = undo_value_renames(step, holder_find(latest, step, version, name), values);
+        } else {
+            json_decref(values);
+            values = trace_values(latest, step, version, name);
+        }
         struct bytes old = find_name_before(latest, step, version, name);
         if (old.data != NULL) {
             add_version(table, name, old, machine_version(step) - 1, values);

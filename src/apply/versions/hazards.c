@@ -17,9 +17,9 @@ const char *
 hazard_name(enum hazard_kind kind)
 {
     static const char *const names[HAZARD_KINDS] = {
-        "timeout",  "enters", "stock",  "values",  "rules",     "refused", "outdated",
-        "consumer", "effect", "owners", "erasure", "retention", "stuck",   "stale",
-        "minutes",  "spends", "filter", "hold",    "backlog",   "expired", "open"};
+        "timeout",  "enters", "stock",  "values",  "rules",     "replaced", "refused", "outdated",
+        "consumer", "effect", "owners", "erasure", "retention", "stuck",    "stale",   "minutes",
+        "spends",   "filter", "hold",   "backlog", "expired",   "open"};
     return names[kind];
 }
 

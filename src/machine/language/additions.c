@@ -1,5 +1,5 @@
 /* Encodes and decodes additions, the optional fields at the end of a compiled definition of format
- * 4 to 9 (definition.h). Each addition begins with a tag of one byte. The additions are sorted by
+ * 4 to 10 (definition.h). Each addition begins with a tag of one byte. The additions are sorted by
  * tag. Thread: any; pure. */
 #include "code.h"
 #include "decode.h"
@@ -15,6 +15,7 @@ enum addition {
     ADDITION_MONEY = 6,
     ADDITION_MIGRATE = 7,
     ADDITION_RENAMED_VALUES = 8,
+    ADDITION_REPLACES = 9,
 };
 
 /* Returns the attributes that are personal, have a loose index, or are money. */
@@ -168,6 +169,10 @@ definition_put_additions(struct buf *out, const struct definition *definition)
     put_money(out, definition);
     put_migration(out, definition);
     put_renamed_values(out, definition);
+    if (definition_replaces(definition) != 0) {
+        buf_put_u8(out, ADDITION_REPLACES);
+        buf_put_le32(out, definition_replaces(definition));
+    }
     buf_put_u8(out, ADDITION_END);
 }
 
@@ -281,6 +286,17 @@ get_renamed_values(struct cursor *cursor, struct definition *definition)
 }
 
 static bool
+get_replaces(struct cursor *cursor, struct definition *definition)
+{
+    uint32_t version = cursor_le32(cursor);
+    if (definition->migration == NULL || version < 2 || version >= definition->version) {
+        return false;
+    }
+    definition->migration->replaces = version;
+    return true;
+}
+
+static bool
 get_addition(struct cursor *cursor, uint8_t tag, struct definition *definition)
 {
     switch (tag) {
@@ -296,6 +312,8 @@ get_addition(struct cursor *cursor, uint8_t tag, struct definition *definition)
         return get_migration(cursor, definition);
     case ADDITION_RENAMED_VALUES:
         return get_renamed_values(cursor, definition);
+    case ADDITION_REPLACES:
+        return get_replaces(cursor, definition);
     case ADDITION_OWNERS:
         return get_owners(cursor, definition);
     case ADDITION_MONEY:

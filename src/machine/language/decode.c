@@ -409,7 +409,7 @@ get_heading(struct cursor *cursor, struct definition *definition, bool *earlier_
     uint8_t format = cursor_u8(cursor);
     definition->line = cursor_le32(cursor);
     definition->column = cursor_le32(cursor);
-    *more_out = format >= COMPILED_FORMAT_MORE && format <= COMPILED_FORMAT_9;
+    *more_out = format >= COMPILED_FORMAT_MORE && format <= COMPILED_FORMAT_10;
     format = *more_out ? cursor_u8(cursor) : format;
     *earlier_out = format == COMPILED_FORMAT_EARLIER;
     definition->rules_used = format == COMPILED_FORMAT_RULES || format == COMPILED_FORMAT_EARLIER;

@@ -108,7 +108,13 @@ definition_migration_is_empty(const struct definition_migration *migration)
     for (uint32_t i = 0; i < QO_DECLARED_ATTRIBUTES_MAX; i++) {
         size += migration->defaults[i].size + migration->sets[i].size + migration->values[i].count;
     }
-    return size == 0;
+    return size == 0 && migration->replaces == 0;
+}
+
+uint32_t
+definition_replaces(const struct definition *definition)
+{
+    return definition->migration != NULL ? definition->migration->replaces : 0;
 }
 
 bool

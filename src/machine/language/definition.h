@@ -83,6 +83,11 @@
  * Format 9 has the layout of format 8. A definition has format 9 if an expression uses
  * add_months(), also under `migrate`.
  *
+ * Format 10 has the layout of format 9. A definition has format 10 if it has `replaces` under
+ * `migrate`.
+ *
+ *   addition  = … | 9:u8 version:le32
+ *
  * Thread: any. Memory: the definition owns its arrays; strings point into the source or the
  * compiled form.
  */
@@ -107,6 +112,7 @@ enum {
     COMPILED_FORMAT_7 = 7,       /* Needs LEVEL_8. */
     COMPILED_FORMAT_8 = 8,       /* Needs LEVEL_9. */
     COMPILED_FORMAT_9 = 9,       /* Needs LEVEL_12. */
+    COMPILED_FORMAT_10 = 10,     /* Needs LEVEL_14. */
     COMPILED_SUPPLY_SHIFT = 6,   /* The position of enum machine_supply in the byte of a kind. */
     COMPILED_HEADER_SIZE = 9,    /* Bytes before the content. */
     VERSION_MAX_BITS = 31,
@@ -326,6 +332,7 @@ struct definition_migration {
     struct definition_renames values[QO_DECLARED_ATTRIBUTES_MAX]; /* By attribute. */
     /* Compiled expressions by attribute, or no data. */
     struct bytes defaults[QO_DECLARED_ATTRIBUTES_MAX], sets[QO_DECLARED_ATTRIBUTES_MAX];
+    uint32_t replaces; /* A version, or 0. See machine/replaces.h. */
 };
 
 struct definition {
@@ -406,6 +413,9 @@ bool definition_uses_format_8(const struct definition *definition);
 
 /* Whether an expression uses add_months(). */
 bool definition_uses_format_9(const struct definition *definition);
+
+/* Returns the version that `replaces` names, or 0. */
+uint32_t definition_replaces(const struct definition *definition);
 
 /* The kinds that the rule lists under the keyword, one bit for each. */
 uint32_t definition_supplied_kinds(const struct definition *definition,

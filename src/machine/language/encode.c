@@ -215,7 +215,7 @@ put_edges(struct buf *out, const struct definition *definition)
     QO_POST(next == definition->edges_count); /* The edges are sorted. */
 }
 
-/* Returns the format of the tables, which formats 4 to 9 wrap. */
+/* Returns the format of the tables, which formats 4 to 10 wrap. */
 static uint8_t
 inner_format(const struct definition *definition)
 {
@@ -227,7 +227,8 @@ inner_format(const struct definition *definition)
 uint8_t
 encode_format(const struct definition *definition)
 {
-    return definition_uses_format_9(definition)   ? COMPILED_FORMAT_9
+    return definition_replaces(definition) != 0   ? COMPILED_FORMAT_10
+           : definition_uses_format_9(definition) ? COMPILED_FORMAT_9
            : definition_uses_format_8(definition) ? COMPILED_FORMAT_8
            : definition->migration != NULL        ? COMPILED_FORMAT_7
            : definition_uses_format_6(definition) ? COMPILED_FORMAT_6

@@ -23,10 +23,9 @@ static const struct vocabulary top_vocabulary = {"a definition",
                                                   "acyclic", "attributes", "resources", "states",
                                                   "events", "keep", "forget", "owners", "migrate"}};
 
-static void
-read_version(struct draft *draft, struct pair pair)
+uint32_t
+read_version_number(const struct node *value)
 {
-    const struct node *value = pair.value;
     uint64_t version = 0;
     bool valid = value->kind == NODE_TEXT && value->text.size > 0 && value->text.size <= 10 &&
                  value->text.data[0] != '0'; /* Quotes are allowed: some programs add them. */
@@ -34,12 +33,20 @@ read_version(struct draft *draft, struct pair pair)
         valid = value->text.data[i] >= '0' && value->text.data[i] <= '9';
         version = version * 10 + (uint64_t)(value->text.data[i] - '0');
     }
-    if (!valid || version > DEFINITION_VERSION_MAX) {
+    return valid && version <= DEFINITION_VERSION_MAX ? (uint32_t)version : 0;
+}
+
+static void
+read_version(struct draft *draft, struct pair pair)
+{
+    const struct node *value = pair.value;
+    uint32_t version = read_version_number(value);
+    if (version == 0) {
         (void)DRAFT_ERROR(draft, read_blame(pair),
                           "`version` must be a whole number from 1 to 2147483648");
         return;
     }
-    draft->definition.version = (uint32_t)version;
+    draft->definition.version = version;
     draft->version = value;
     source_locate(draft->source, value->at, &draft->definition.line, &draft->definition.column);
 }

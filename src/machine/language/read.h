@@ -68,6 +68,9 @@ void read_bounds(struct draft *draft);
 /* The same for `money`. */
 void read_currencies(struct draft *draft);
 
+/* Returns 0 if the node is not a valid version of a machine. */
+uint32_t read_version_number(const struct node *value);
+
 /* Reads `owners`. The attributes must have been read. */
 void read_owners(struct draft *draft, struct pair owners);
 /* The same for `migrate`. lineage_link() compares it with the earlier versions. */

@@ -13,11 +13,12 @@ enum {
     MIGRATE_DROP,
     MIGRATE_DEFAULT,
     MIGRATE_SET,
+    MIGRATE_REPLACES,
     MIGRATE_WORDS
 };
 
 static const struct vocabulary migrate_vocabulary = {
-    "`migrate`", {"states", "attributes", "values", "drop", "default", "set"}};
+    "`migrate`", {"states", "attributes", "values", "drop", "default", "set", "replaces"}};
 
 static void
 read_mappings(struct draft *draft, struct pair pair, const struct draft_names *names, uint32_t max,
@@ -134,6 +135,22 @@ read_computed(struct draft *draft, struct pair pair, struct bytes *codes)
     }
 }
 
+static uint32_t
+read_replaces(struct draft *draft, struct pair pair)
+{
+    if (pair.key == NULL) {
+        return 0;
+    }
+    uint32_t version = read_version_number(pair.value);
+    if (version < 2 || version >= draft->definition.version) {
+        (void)DRAFT_ERROR(draft, read_blame(pair),
+                          "`replaces` must be the number of an earlier version whose `migrate` was "
+                          "wrong, so it is at least 2");
+        return 0;
+    }
+    return version;
+}
+
 void
 read_migrate(struct draft *draft, struct pair migrate)
 {
@@ -156,6 +173,7 @@ read_migrate(struct draft *draft, struct pair migrate)
     read_drops(draft, pairs[MIGRATE_DROP], &migration->drops);
     read_computed(draft, pairs[MIGRATE_DEFAULT], migration->defaults);
     read_computed(draft, pairs[MIGRATE_SET], migration->sets);
+    migration->replaces = read_replaces(draft, pairs[MIGRATE_REPLACES]);
     draft->nil_tests = nil_tests; /* In an older order, even a required attribute can be absent. */
     if (definition_migration_is_empty(migration)) {
         mem_free(migration);

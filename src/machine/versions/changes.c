@@ -9,6 +9,7 @@
 
 #include "language/code.h"
 #include "machine/lineage.h"
+#include "machine/replaces.h"
 #include "machine/rules.h"
 #include "machine/translate.h"
 #include "versions/excerpt.h"
@@ -297,11 +298,13 @@ static void
 diff_steps(struct version_pair *pair, const struct machine *version)
 {
     struct definition_migration rest = *version->definition.migration;
-    rest.states.count = rest.attributes.count = rest.drops.count = 0;
+    const bool skips = replaces_skips(machine_version(pair->from), pair->to, version);
+    rest.states.count = rest.attributes.count = rest.drops.count = rest.replaces = 0;
     for (uint16_t i = 0; i < machine_attribute_count(version); i++) {
         struct bytes name = machine_attribute_name(version, i);
         struct bytes late = lineage_late_source(version, i);
-        bool writes = rest.defaults[i].size + rest.sets[i].size + rest.values[i].count > 0;
+        bool writes =
+            !skips && rest.defaults[i].size + rest.sets[i].size + rest.values[i].count > 0;
         if (late.data != NULL && lineage_find(pair->to, LINEAGE_ATTRIBUTE, pair->from, late) >= 0) {
             add_unsafe(pair, "attribute", late, "is renamed late");
         } else if (writes && !may_get_value(pair, name)) {

@@ -382,6 +382,10 @@ static void
 list_steps(struct comparison *comparison, const struct machine *version)
 {
     const struct definition_migration *migration = version->definition.migration;
+    if (migration != NULL && migration->replaces != 0) {
+        add_words(comparison, "+ migrate: replaces version %u", migration->replaces);
+        end_line(comparison);
+    }
     for (uint32_t i = 0; migration != NULL && i < migration->states.count; i++) {
         const struct definition_mapping *mapping = &migration->states.items[i];
         if (is_late_name(version, LINEAGE_STATE, mapping->old)) {

@@ -1,6 +1,7 @@
 /* See machine/holder.h. Thread: any; pure. */
 #include "machine/holder.h"
 
+#include "machine/replaces.h"
 #include "versions/aliases.h"
 
 bool
@@ -40,11 +41,13 @@ static bool
 is_replaced_between(const struct machine *latest, const struct machine *older,
                     const struct machine *newer, struct bytes name)
 {
-    while (machine_version(newer) > machine_version(older) &&
-           !holder_is_replaced(latest, newer, name)) {
-        newer = lineage_before(newer);
+    const struct machine *step = newer;
+    while (machine_version(step) > machine_version(older) &&
+           (!holder_is_replaced(latest, step, name) ||
+            replaces_skips(machine_version(older), newer, step))) {
+        step = lineage_before(step);
     }
-    return machine_version(newer) > machine_version(older);
+    return machine_version(step) > machine_version(older);
 }
 
 /* Follows the first late mapping of `*name` after the version `after`. Returns the version that has

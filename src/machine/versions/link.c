@@ -2,6 +2,7 @@
  * upload, and again when it opens its store, so they must never become stricter. Thread: any. */
 #include "common/assert.h"
 #include "common/attributes.h"
+#include "machine/replaces.h"
 #include "versions/aliases.h"
 
 #include <stdarg.h>
@@ -206,13 +207,25 @@ check_types(const struct machine *machine, struct machine_error *error)
 }
 
 static bool
+was_ever_known(const struct machine *machine, struct bytes attribute)
+{
+    const struct machine *old = machine->before;
+    while (old != NULL && lineage_find(machine, LINEAGE_ATTRIBUTE, old, attribute) < 0) {
+        old = old->before;
+    }
+    return old != NULL;
+}
+
+static bool
 check_drops(const struct machine *machine, struct machine_error *error)
 {
     const struct definition_mappings *drops = &machine->definition.migration->drops;
     for (uint32_t i = 0; i < drops->count; i++) {
         struct bytes name = drops->items[i].old;
         struct bytes last = lineage_last_name(machine, LINEAGE_ATTRIBUTE, name);
-        if (lineage_find(machine, LINEAGE_ATTRIBUTE, machine->before, name) < 0) {
+        /* A replaced section may have dropped the attribute already. */
+        if (lineage_find(machine, LINEAGE_ATTRIBUTE, machine->before, name) < 0 &&
+            !(replaces_version(machine) != 0 && was_ever_known(machine, name))) {
             return reject_unknown(machine->before, LINEAGE_ATTRIBUTE, name, error);
         }
         if (!bytes_equal(name, last)) {
@@ -261,6 +274,25 @@ check_values(const struct machine *machine, struct machine_error *error)
     return true;
 }
 
+/* Replacing only a part of a range would bring its wrong section back. */
+static bool
+check_ranges(const struct machine *machine, struct machine_error *error)
+{
+    const uint32_t wrong = replaces_version(machine);
+    for (const struct machine *inner = machine->before->replacing;
+         wrong != 0 && inner != NULL && machine_version(inner) >= wrong;
+         inner = inner->before->replacing) {
+        if (replaces_version(inner) < wrong) {
+            return reject_link(error,
+                               "version %u already replaces version %u: write `replaces: %u`, with "
+                               "all steps that orders from before that version need",
+                               machine_version(inner), replaces_version(inner),
+                               replaces_version(inner));
+        }
+    }
+    return true;
+}
+
 bool
 lineage_link(struct machine *machine, const struct machine *before, struct machine_error *error_out)
 {
@@ -270,6 +302,7 @@ lineage_link(struct machine *machine, const struct machine *before, struct machi
                                         .column = machine_version_column(machine)};
     machine->before = before;
     machine->aliases = before->aliases;
+    machine->replacing = replaces_version(machine) != 0 ? machine : before->replacing;
     return (migration == NULL ||
             (link_mappings(machine, LINEAGE_STATE, &migration->states, error_out) &&
              link_mappings(machine, LINEAGE_ATTRIBUTE, &migration->attributes, error_out))) &&
@@ -277,5 +310,5 @@ lineage_link(struct machine *machine, const struct machine *before, struct machi
            check_no_old_names(machine, LINEAGE_ATTRIBUTE, error_out) &&
            (migration == NULL ||
             (check_drops(machine, error_out) && check_types(machine, error_out) &&
-             check_values(machine, error_out)));
+             check_values(machine, error_out) && check_ranges(machine, error_out)));
 }

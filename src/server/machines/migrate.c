@@ -18,6 +18,8 @@ struct migrating {
     uint32_t version;
     uint64_t migrated, left;
     struct hazard_report report;
+    struct buf replaced; /* The ids with HAZARD_REPLACED, as MessagePack. */
+    uint32_t replaced_count;
     struct outcome failure; /* An error that is no hazard, such as `forbidden`; or QO_OK. */
 };
 
@@ -27,6 +29,7 @@ free_migrating(struct node *node, void *state)
     struct migrating *migrating = state;
     (void)node;
     buf_free(&migrating->ids);
+    buf_free(&migrating->replaced);
     hazard_report_free(&migrating->report);
     mem_free(migrating);
 }
@@ -104,6 +107,16 @@ had_nothing_to_do(const struct migrating *migrating, const struct outcome *outco
             machine_version(outcome->receipt.definition->machine) >= migrating->version);
 }
 
+static bool
+has_hazard(const struct outcome *outcome, enum hazard_kind kind)
+{
+    const struct hazard *hazard = outcome->hazards;
+    while (hazard != NULL && hazard->kind != kind) {
+        hazard = hazard->next;
+    }
+    return hazard != NULL;
+}
+
 static void
 count_results(struct node *node, struct request *request, const struct command_result *results,
               uint32_t count)
@@ -114,6 +127,10 @@ count_results(struct node *node, struct request *request, const struct command_r
         const struct outcome *outcome = results[i].outcomes;
         struct bytes id = cursor_bytes8(&migrating->undecided);
         hazard_report_add(&migrating->report, id, outcome->hazards);
+        if (has_hazard(outcome, HAZARD_REPLACED)) {
+            wire_put_text(&migrating->replaced, id);
+            migrating->replaced_count++;
+        }
         if (!results[i].failed) {
             migrating->migrated++;
         } else if (outcome->hazards != NULL) {
@@ -167,13 +184,18 @@ migrate_decided(struct node *node, struct request *request, const struct command
     request->recorded =
         results->dry_run || migrating->migrated == 0 || was_audited(node, migrating->run);
     struct buf *out = request_result_begin(node, request);
-    wire_put_map(out, 3);
+    wire_put_map(out, migrating->replaced_count > 0 ? 4 : 3);
     wire_put_key(out, "migrated");
     wire_put_natural(out, migrating->migrated);
     wire_put_key(out, "left");
     wire_put_natural(out, migrating->left);
     wire_put_key(out, "hazards");
     hazard_report_put(out, &migrating->report);
+    if (migrating->replaced_count > 0) {
+        wire_put_key(out, "replaced");
+        wire_put_array(out, migrating->replaced_count);
+        buf_append(out, migrating->replaced.data, migrating->replaced.size);
+    }
     request_answer_end(node, request);
 }
 

@@ -47,11 +47,11 @@ put_value(struct buf *out, const char *key, struct bytes name, struct bytes valu
 
 /* Returns the reason for which the values of a sample are omitted, or NULL. */
 static const char *
-find_reason_to_hide(const struct migration_input *input, struct bytes name, struct bytes before,
-                    struct bytes after)
+find_reason_to_hide(const struct migration_input *input, const struct migration *migration,
+                    struct bytes name, struct bytes before, struct bytes after)
 {
     if (lineage_is_personal(input->to, name) ||
-        (after.data != NULL && lineage_copies_personal(input->from, input->to))) {
+        (after.data != NULL && lineage_copies_personal(migration->origin, input->to))) {
         return "personal";
     }
     return before.size > QO_PLAN_VALUE_MAX || after.size > QO_PLAN_VALUE_MAX ? "large" : NULL;
@@ -75,7 +75,7 @@ add_sample(struct samples *samples, const struct migration_input *input,
     if (!note_change(samples, change, name)) {
         return;
     }
-    const char *hidden = find_reason_to_hide(input, name, before, after);
+    const char *hidden = find_reason_to_hide(input, migration, name, before, after);
     struct buf *out = &samples->encoded;
     wire_put_map(out, hidden != NULL ? 4 : 5);
     wire_put_key(out, "attribute");

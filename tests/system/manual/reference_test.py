@@ -32,6 +32,8 @@ RARE_KEYS |= {"member.leads_last", "ClientConnection.version", "Status.older_too
 RARE_KEYS.add("Consumer.lag_incomplete")
 # These need an expired event: see tests/system/orders/keep_waits_test.py.
 RARE_KEYS |= {"kept.waits_for", "kept.waits_until"}
+# This key needs a wrong migration: see tests/system/versions/replaces_test.py.
+RARE_KEYS.add("Migration.replaced")
 # This key needs a pause: see tests/system/orders/outage_test.py.
 RARE_KEYS.add("Status.timeouts_paused")
 # This key needs a restore: see tests/system/storage/closed_test.py.
@@ -74,9 +76,10 @@ class Reference(unittest.TestCase):
     def test_every_key_of_the_encoders_is_described(self):
         """Finds optional keys that the tour does not provoke."""
         described = {key.name for record in self.description.records.values() for key in record.keys}
-        source = "".join((ROOT / "src" / "wire" / name).read_text() for name in ("response.c", "answers.c"))
+        source = "".join((ROOT / "src" / name).read_text()
+                         for name in ("wire/response.c", "wire/answers.c", "server/machines/migrate.c"))
         written = set(re.findall(r'\b[A-Z][A-Z_0-9]*\((?:wire_\w+, )?"(\w+)"', source))
-        written |= set(re.findall(r'\bput_\w+\(buf, "(\w+)"', source))
+        written |= set(re.findall(r'\b(?:put_\w+\(buf|wire_put_key\(out), "(\w+)"', source))
         self.assertEqual(written - described, set())
         self.assertEqual({one.split(".")[1] for one in RARE_KEYS} - written, set())
 

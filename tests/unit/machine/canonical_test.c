@@ -271,6 +271,18 @@ a_list_of_resources_needs_level_5(void **state)
 }
 
 static void
+replaces_needs_level_14(void **state)
+{
+    struct machine *machine =
+        open_text("replaces", "machine: m\nversion: 3\ninitial: A\nmigrate: {replaces: 2}\n"
+                              "states: {A: {}, B: {final: true}}\n"
+                              "events: {end: {from: A, to: B}}\n");
+    (void)state;
+    assert_int_equal(machine_level(machine_compiled(machine)), LEVEL_14);
+    machine_close(machine);
+}
+
+static void
 reads_the_retention_period(void **state)
 {
     struct bytes text;
@@ -646,6 +658,7 @@ main(void)
         cmocka_unit_test(place_of_the_version_is_not_part_of_the_checksum),
         cmocka_unit_test(different_content_gives_different_checksum),
         cmocka_unit_test(a_list_of_resources_needs_level_5),
+        cmocka_unit_test(replaces_needs_level_14),
         cmocka_unit_test(reads_the_retention_period),
         cmocka_unit_test(opens_what_was_compiled),
         cmocka_unit_test(examples_of_the_manual_compile),

@@ -7,6 +7,7 @@
 #include "common/assert.h"
 #include "common/clock.h"
 #include "machine/outline.h"
+#include "machine/replaces.h"
 #include "tools/json.h"
 
 struct past_event {
@@ -47,7 +48,9 @@ is_same_value(const struct versions *versions, const struct machine *machine, st
              i++) {
             const struct machine *later = versions->list[i];
             int32_t index = lineage_find(versions->latest, LINEAGE_ATTRIBUTE, later, name);
-            text = index >= 0 ? lineage_new_value(later, (uint16_t)index, text) : text;
+            bool is_skipped = replaces_skips(machine_version(machine), versions->latest, later);
+            text =
+                index >= 0 && !is_skipped ? lineage_new_value(later, (uint16_t)index, text) : text;
         }
         return json_equal(stored, value) || bytes_equal(text, bytes_text(json_string_value(value)));
     }

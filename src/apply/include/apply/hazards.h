@@ -20,6 +20,7 @@ enum hazard_kind {
     HAZARD_STOCK,
     HAZARD_VALUES,
     HAZARD_RULES, /* A part of HAZARD_ENTERS, which also accepts it. */
+    HAZARD_REPLACED,
 
     HAZARD_REFUSED,
 

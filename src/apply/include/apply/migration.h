@@ -22,10 +22,21 @@
     "`migrate` has a name that the previous version does not have, which needs a higher cluster "  \
     "level: run quorderctl cluster upgrade."
 
+/* The history of the order, which is read only if `replaces` may concern it. */
+struct order_history {
+    /* Returns false if the event with this version was removed. Its strings must stay valid until
+     * the next call. */
+    bool (*read)(void *context, uint64_t version, struct event_record *event_out);
+    void *context;
+    const struct registry *registry;
+    enum registry_view view;
+};
+
 struct migration_input {
     const struct machine *from, *to; /* Linked (machine/lineage.h). */
     struct bytes id;
     const struct order_record *record;
+    struct order_history history;
     /* Optional corrections of order.amend, which apply after the steps under `migrate`. */
     struct bytes state, attributes;
     int64_t now;
@@ -37,7 +48,8 @@ struct migration_input {
 };
 
 struct migration {
-    struct machine_step step; /* `stays` is also set if the state only gets another name. */
+    struct machine_step step;     /* `stays` is also set if the state only gets another name. */
+    const struct machine *origin; /* The version from which the values were computed. */
     bool renames_state;
     bool changes_values;
     bool keeps_values;           /* See struct event_record. */

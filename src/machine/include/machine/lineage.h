@@ -99,9 +99,9 @@ struct migrated_order {
     struct bytes read_early;
 };
 
-/* Applies `migrate` of each version after `from`, up to `to`. If `to` is older, only undoes the
- * renames. Reads `state`, `held`, `id`, `now`, `arena` and `budget` of the command. Returns false
- * if an expression fails or the budget is spent.
+/* Applies `migrate` of each version after `from`, up to `to`, as machine/replaces.h selects them.
+ * If `to` is older, only undoes the renames. Reads `state`, `held`, `id`, `now`, `arena` and
+ * `budget` of the command. Returns false if an expression fails or the budget is spent.
  *
  * The caller checks the result against `to`. It need not satisfy the versions between, so that an
  * order can pass a version that was a mistake. */

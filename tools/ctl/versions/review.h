@@ -1,0 +1,25 @@
+/*
+ * review: lists the orders that have passed a replaced `migrate` (machine/replaces.h), and that
+ * `machine migrate` cannot correct. docs/reference/migrations.md describes the rows.
+ *
+ * Thread: main.
+ */
+#ifndef CTL_VERSIONS_REVIEW_H
+#define CTL_VERSIONS_REVIEW_H
+
+#include "ctl.h"
+#include "machine/machine.h"
+#include "render/hazard_report.h"
+
+/* Creates the file of --refused. Returns NULL after printing an error. Ended orders are added to
+ * `report`, because no node reports them. */
+struct review *review_open(struct ctl *ctl, const struct machine *latest,
+                           struct hazard_report *report);
+/* Lists the orders under `replaced` in a result of order.migrate. */
+void review_add_live(struct review *review, const struct qo_result *result);
+/* Lists an ended order if its history shows that it has passed a replaced section. */
+void review_check_ended(struct review *review, const struct qo_order *order);
+/* Completes the list, and writes the number of its orders. Returns the exit status. */
+int review_close(struct review *review, uint64_t *count_out);
+
+#endif

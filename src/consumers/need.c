@@ -13,7 +13,6 @@ struct search {
     struct bytes name; /* Of the current consumer. */
     struct consumer_state state;
     struct buf bytes;
-    uint64_t version; /* Of the last event that was read from a history. */
 };
 
 /* Reads an event, unless it belongs to another machine, or cannot lower the result. */
@@ -54,32 +53,17 @@ examine_failed(struct search *search)
     store_consumer_rows_end(rows);
 }
 
+/* Even an event that the filters reject counts, because a removal can check only a limited number
+ * of them. The next request of a worker passes over it. */
 static bool
-examine_event_of_order(void *context, const struct event_record *event,
-                       const struct definition *definition)
+examine_next_of_order(void *context, const struct event_record *event,
+                      const struct definition *definition)
 {
     struct search *search = context;
-    if (definition->machine_number != search->machine || event->seq >= search->need.seq) {
-        return false;
-    }
-    if (consumer_state_selects(&search->state, event)) {
+    if (definition->machine_number == search->machine && event->seq < search->need.seq) {
         note_need(search, event);
     }
-    search->version = event->version;
     return true;
-}
-
-static void
-examine_history(struct search *search, struct bytes id, uint64_t done_version)
-{
-    struct feed_history history = {.id = id, .limit = QO_LIMIT_MAX};
-    struct feed_history_page page;
-    search->version = done_version;
-    do {
-        history.from_version = search->version + 1;
-    } while (
-        feed_read_history(search->state.view, &history, examine_event_of_order, search, &page) &&
-        page.given == history.limit);
 }
 
 /* A shard's position moves on without its parked orders. */
@@ -101,7 +85,10 @@ examine_parked(struct search *search)
             note_need(search, &event);
         }
         if (order.resumes && order.seq < search->need.seq) {
-            examine_history(search, id, order.version);
+            const struct feed_history next = {
+                .id = id, .from_version = order.version + 1, .limit = 1};
+            struct feed_history_page page;
+            (void)feed_read_history(state->view, &next, examine_next_of_order, search, &page);
         }
     }
     store_consumer_rows_end(rows);

@@ -43,6 +43,11 @@ class Waits(harness.Test):
         self.create(order)
         return self.call("order.transition", id=f"{self.name}/{order}", event="cancel")
 
+    def add_notes(self, count):
+        note = {"op": "transition", "id": f"{self.name}/live", "event": "note"}
+        for _ in range(count // 1000):
+            self.call("order.batch", atomic=True, operations=[note] * 1000)
+
     def get(self, order):
         return self.call("order.get_many", ids=[f"{self.name}/{order}"])["orders"][0]
 
@@ -122,6 +127,26 @@ class Waits(harness.Test):
         self.advance(3)
         self.assertEqual(self.work(), ["cancel"])
 
+    def test_many_other_events_behind_a_skipped_one(self):
+        self.define("keep: 2d")
+        self.consume(events=["create"])
+        skipped = self.create("live")["seq"]
+        self.add_notes(5000)
+        self.create("dead")
+        for _ in range(2):
+            self.work(fails=True, limit=1)
+        self.call("consumer.skip", name=self.name, seqs=[skipped])
+        self.advance(3)
+        self.assertEqual(self.consumer("dead", "stopped"), [1, None])
+
+    def test_a_hold_does_not_hide_the_deadline(self):
+        self.define("keep: 2d")
+        self.consume()
+        deadline = self.create("a")["at"] + 4 * DAY * 10**6
+        self.call("keep.hold", name=self.name, machine=self.name)
+        self.advance(5)
+        self.assertEqual(self.wait(), (self.name, deadline))
+
     def test_a_shorter_period_begins_the_wait(self):
         self.define("")
         self.consume(enters=["CANCELLED"])
@@ -139,9 +164,7 @@ class Waits(harness.Test):
         self.define("keep: 2d")
         self.consume(enters=["CANCELLED"])
         self.create("live")
-        note = {"op": "transition", "id": f"{self.name}/live", "event": "note"}
-        for _ in range(10):
-            self.call("order.batch", atomic=True, operations=[note] * 1000)
+        self.add_notes(10_000)
         seq = self.cancel("a")["seq"]
         self.advance(3)
         self.assertEqual(self.call("keep.status", machine=self.name)["machines"][0]["first_seq"], seq)

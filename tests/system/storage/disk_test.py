@@ -105,6 +105,7 @@ class Remedies(harness.Test):
 
         with self.cluster.client(self.rng) as client:
             client.call("keep.hold", name="lawsuit")
+            client.call("consumer.put", name="unused")
             client.call("order.batch", atomic=True, operations=create("ended", "close") + create("live"))
         reserve = shutil.disk_usage(self.cluster.directory).free * 3 // 2
         for n in self.cluster.all():
@@ -120,6 +121,9 @@ class Remedies(harness.Test):
                 self.assertEqual(self.refused(400, connection.call, method, **params)["reason"], "disk", method)
             client.call("keep.hold", name="lawsuit", seq=0)
             self.assertFalse(is_removed("ended"))
+            client.call("consumer.skip", name="unused", seqs=[1])
+            client.call("consumer.reset", name="unused", from_seq=2)
+            client.call("consumer.remove", name="unused")
             client.call("keep.release", name="lawsuit")
             harness.eventually(lambda: is_removed("ended"), what="the removal")
         self.ctl("keep", "clean")

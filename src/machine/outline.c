@@ -160,33 +160,6 @@ machine_event_sets(const struct machine *machine, uint16_t event, uint16_t attri
     return false;
 }
 
-static bool
-rule_books(const struct definition *definition, const struct definition_rule *rule,
-           uint16_t attribute)
-{
-    bool books = false;
-    for (uint16_t kind = 0; kind < definition->kinds_count; kind++) {
-        books |= (rule->spends >> kind & 1) != 0 && definition->kinds[kind].attribute == attribute;
-    }
-    for (uint32_t i = 0; i < rule->supplies_count; i++) {
-        books |= definition->supplies[rule->supplies + i].attribute == attribute;
-    }
-    return books;
-}
-
-bool
-machine_event_books(const struct machine *machine, uint16_t event, uint16_t attribute)
-{
-    const struct definition *definition = &machine->definition;
-    for (uint32_t way = 0; way < definition->edges_count; way++) {
-        if (definition->edges[way].event == event &&
-            rule_books(definition, rule_of_way(machine, way, attribute), attribute)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static struct machine_roles
 roles_of_rule(const struct definition *definition, uint16_t number)
 {

@@ -148,13 +148,6 @@ lineage_defaults(const struct machine *machine, uint16_t attribute)
            machine->definition.migration->defaults[attribute].size > 0;
 }
 
-bool
-lineage_drops(const struct machine *machine, struct bytes name)
-{
-    return machine->definition.migration != NULL &&
-           definition_map(&machine->definition.migration->drops, name) >= 0;
-}
-
 struct bytes
 lineage_late_source(const struct machine *machine, uint16_t attribute)
 {

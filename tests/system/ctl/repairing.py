@@ -67,9 +67,6 @@ class Repairing(harness.Test):
         for name in names:
             self.call("order.forget", name, reason=reason)
 
-    def migrate(self):
-        self.ctl("machine", "migrate", self.machine, "--accept=values,rules", token=self.admin)
-
     def orders(self):
         return {order.id.removeprefix(self.id_of("")): order for order in self.q.orders(self.machine)}
 

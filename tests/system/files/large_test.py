@@ -94,17 +94,12 @@ class Writers(large.Stored, relay.Test):
 class Repair(Repairing):
     nodes = 1
 
-    def test_restores_erased_and_migrated_values(self):
+    def test_restores_erased_values(self):
         attributes = "prices: {type: amounts}, address: {type: string, personal: true}"
         names, address = [f"o-{n}" for n in range(20)], "a" * 40000
         self.put(attributes)
         for name in names:
-            self.create(name, prices=large.PRICES, address=address)
-        self.put(attributes, more="migrate: {set: {prices: nil}}")
-        self.migrate()
-        self.assertEqual(self.repair("--migration", 2, "--value", "prices")["repaired"], 20)
-        for name in names:
-            self.send(name, "close")
+            self.create(name, "close", prices=large.PRICES, address=address)
         node = self.start_test_node()
         self.forget("cleanup", *names)
         self.assertEqual(self.repair("--erased", "cleanup", *node)["repaired"], 20)

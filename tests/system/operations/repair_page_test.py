@@ -14,7 +14,7 @@ from system.operations.disaster import FORGET, OPEN, PLAN, REPAIR, RESTORE_MEMBE
 pytestmark = [pytest.mark.namespaces("net", "mount"), pytest.mark.needs("rclone", "jq"),
               pytest.mark.slow]
 
-MIGRATION, RESTORE_COPY, TOKEN, PREPARE, COMMANDS, CLEAN_UP = REPAIR
+RESTORE_COPY, TOKEN, PREPARE, COMMANDS, CLEAN_UP = REPAIR
 (_, SAVE_ERASURES), (_, REAPPLY_ERASURES) = FORGET[-2:]
 ODD_ID, ODD_ADDRESS = "-it's odd", "O'Neil's \"Caf\u00e9\"\n$HOME \\ 2"
 ORDER = """
@@ -25,17 +25,15 @@ initial: OPEN
 attributes:
   address: {{type: string, personal: true}}
   customer_id: {{type: string, personal: true, indexed: true}}
-  cents: {{type: integer}}
-  {note}
 states: {{OPEN: {{}}, PAID: {{final: true}}}}
 events: {{pay: {{from: OPEN, to: PAID}}}}
 """
 
 
 class RepairPage(Disaster):
-    def put(self, q, more="", note="note: {type: string}"):
+    def put(self, q, more=""):
         self.version += 1
-        source = ORDER.format(version=self.version, more=more, note=note)
+        source = ORDER.format(version=self.version, more=more)
         q.call("machine.put", {"source": source, "accept": ["retention"]})
 
     def values(self, attribute):
@@ -46,16 +44,6 @@ class RepairPage(Disaster):
     def create_paid(self, q, order, address):
         q.create(order, "order", {"address": address, "customer_id": order.replace("o-", "c-")})
         return q.send(order, "pay")
-
-    def repair_migration(self, q):
-        self.put(q)
-        q.create("live", "order", {"cents": 900, "note": "fragile"})
-        self.put(q, "migrate: {set: {cents: 0}, drop: [note]}", note="")
-        self.operate("quorderctl machine migrate order --accept values,rules")
-        self.put(q)
-        self.operate("quorderctl machine migrate order")
-        self.operate(MIGRATION[1].replace("--migration 2", "--migration 3"))
-        self.assertEqual(q.get("live").attributes, {"cents": 900, "note": "fragile"})
 
     def lose_data(self, q):
         """Returns a receipt from before the first loss."""
@@ -79,7 +67,7 @@ class RepairPage(Disaster):
     def test_repair_from_a_backup(self):
         self.version = 1
         with self.client() as q:
-            self.repair_migration(q)
+            self.put(q)
             point = self.lose_data(q)
         self.create_backed_up("after-the-loss")
         time = datetime.datetime.fromtimestamp(point.at / 1e6, datetime.UTC)

@@ -212,8 +212,7 @@ attempt_batch(struct batch *batch, json_t *ids, bool is_last)
     struct repair *run = batch->run;
     const size_t count = json_array_size(ids);
     json_t *again = json_array(), *now = repair_get_orders(run, run->ctl, ids);
-    json_t *then =
-        run->test_node.side != NULL ? repair_get_orders(run, run->test_node.side, ids) : NULL;
+    json_t *then = repair_get_orders(run, run->test_node.side, ids);
     for (size_t i = 0; i < count; i++) {
         batch->orders[i] =
             (struct repair_candidate){.id = json_string_value(json_array_get(ids, i)),
@@ -231,8 +230,6 @@ attempt_batch(struct batch *batch, json_t *ids, bool is_last)
             repair_summary_add(&run->summary, order);
         }
         json_decref(order->write);
-        json_decref(order->used);
-        json_decref(order->skipped);
         json_decref(order->refusal);
     }
     json_decref(now);

@@ -12,7 +12,7 @@ list_erased(struct repair *run)
     struct repair_pages pages = {.side = run->ctl,
                                  .method = "order.forgotten",
                                  .params = json_pack("{s:b}", "waiting", true)};
-    repair_requests_add_pending(run, run->test_node.side);
+    repair_requests_add_pending(run);
     while (repair_next_page(run, &pages)) {
         repair_batch(run, pages.orders);
     }

@@ -48,12 +48,6 @@ repair_value(const struct repair *run, const json_t *record, const char *name)
 }
 
 bool
-repair_is_equal(const json_t *a, const json_t *b)
-{
-    return json_equal(a != NULL ? a : json_null(), b != NULL ? b : json_null()) != 0;
-}
-
-bool
 repair_is_converted(const struct repair *run, const char *name, int64_t from, int64_t to)
 {
     for (const struct machine *version = run->latest;
@@ -84,8 +78,8 @@ repair_has_mark(const json_t *event, const char *mark)
     return strncmp(repair_text(event, "request_id"), mark, strlen(mark)) == 0;
 }
 
-bool
-repair_is_erasure(const json_t *event)
+static bool
+is_erasure_event(const json_t *event)
 {
     return repair_has_text(event, "event", "@forget");
 }
@@ -101,7 +95,7 @@ repair_last_erasure(const json_t *history, int64_t version)
 {
     for (size_t i = json_array_size(history); i-- > 0;) {
         json_t *event = json_array_get(history, i);
-        if (json_integer_at(event, "version") <= version && repair_is_erasure(event)) {
+        if (json_integer_at(event, "version") <= version && is_erasure_event(event)) {
             return event;
         }
     }
@@ -115,7 +109,7 @@ repair_was_erased(const json_t *history, int64_t version)
     for (size_t i = 0; i < json_array_size(history); i++) {
         const json_t *event = json_array_get(history, i);
         if (json_integer_at(event, "version") <= version) {
-            is_erased = repair_is_erasure(event) ||
+            is_erased = is_erasure_event(event) ||
                         (is_erased && !repair_has_mark(event, REPAIR_MARK_ERASED));
         }
     }

@@ -18,8 +18,6 @@ bool repair_is_personal(const struct repair *run, const char *name);
 /* Returns the attribute's value in an order or event. Returns JSON null if the event has removed
  * it, and NULL if the record does not mention it. */
 json_t *repair_value(const struct repair *run, const json_t *record, const char *name);
-/* Treats NULL like JSON null. */
-bool repair_is_equal(const json_t *a, const json_t *b);
 
 /* Reports whether `migrate` of a version after `from`, up to `to`, replaces the attribute's values.
  */
@@ -28,7 +26,6 @@ bool repair_is_converted(const struct repair *run, const char *name, int64_t fro
 bool repair_is_same_order(const json_t *now, const json_t *then);
 /* Reports whether the event's request id begins with `mark`. */
 bool repair_has_mark(const json_t *event, const char *mark);
-bool repair_is_erasure(const json_t *event);
 bool repair_is_scheduled(const json_t *erasure);
 /* Returns the last event `@forget` up to a version, or NULL. */
 json_t *repair_last_erasure(const json_t *history, int64_t version);

@@ -25,7 +25,7 @@ list_removed(struct repair *run)
                                                "first_seq");
     run->summary.is_incomplete = run->first_seq > run->test_node.last_seq + 1;
     json_decref(keep);
-    repair_requests_add_pending(run, run->test_node.side);
+    repair_requests_add_pending(run);
     while (repair_next_page(run, &pages)) {
         json_t *ids = json_array();
         for (size_t i = 0; i < json_array_size(pages.orders); i++) {
@@ -129,6 +129,13 @@ plan_import(const struct repair *run, struct repair_candidate *order)
         run->ctl->reason, "request_id", order->erases ? MARK_TO_ERASE : MARK_WHOLE);
 }
 
+/* Treats NULL like JSON null. */
+static bool
+is_same_value(const json_t *a, const json_t *b)
+{
+    return json_equal(a, b != NULL ? b : json_null()) != 0;
+}
+
 /* Reports whether `one` has a value that `other` does not have. */
 static bool
 has_other_value(const struct repair *run, const json_t *one, const json_t *other,
@@ -140,7 +147,7 @@ has_other_value(const struct repair *run, const json_t *one, const json_t *other
     json_object_foreach(json_object_get(one, "attributes"), name, value)
     {
         differs |= !(skips_personal && repair_is_personal(run, name)) &&
-                   !repair_is_equal(value, repair_value(run, other, name));
+                   !is_same_value(value, repair_value(run, other, name));
     }
     return differs;
 }

@@ -10,8 +10,6 @@
 #include "cli/failures.h"
 #include "commands.h"
 #include "files/forecast.h"
-#include "machine/lineage.h"
-#include "repair/facts.h"
 #include "repair/reads.h"
 #include "tools/json.h"
 
@@ -28,24 +26,16 @@ is_same_path(const char *one, const char *other)
 static const char *
 find_repair_usage_error(const struct ctl *ctl)
 {
-    const bool is_migration = ctl->migration != 0;
-    if ((ctl->erased != NULL) + ctl->given[KEY_REMOVED] + is_migration != 1) {
-        return "requires one of --erased, --removed and --migration";
+    if ((ctl->erased != NULL) == ctl->given[KEY_REMOVED]) {
+        return "requires either --erased or --removed";
     }
     if (ctl->erased != NULL && ctl->erased[0] == '\0') {
         return "requires the reason of the wrong erasure after --erased, or `timer`";
     }
-    if (is_migration != (ctl->values_count > 0)) {
-        return is_migration ? "requires a --value for each attribute that the migration has damaged"
-                            : "accepts --value only with --migration";
-    }
-    if (is_migration && ctl->repaired_path != NULL) {
-        return "accepts --repaired only with --erased or --removed";
-    }
-    if (ctl->from == NULL && (!is_migration || ctl->from_secret_file != NULL)) {
+    if (ctl->from == NULL) {
         return "requires --from with the address of a test node";
     }
-    if (ctl->from != NULL && ctl->requests_path == NULL) {
+    if (ctl->requests_path == NULL) {
         return "requires --requests FILE with the legitimate erasure requests since the mistake "
                "began, so that their data stays erased. If there were none, pass an empty file";
     }
@@ -65,7 +55,7 @@ open_clients(struct repair *run)
 {
     char endpoints[ENDPOINTS_MAX * ENDPOINT_SIZE];
     struct ctl *ctl = run->ctl;
-    if (ctl->from != NULL && !test_node_open(&run->test_node, ctl)) {
+    if (!test_node_open(&run->test_node, ctl)) {
         return EXIT_USAGE;
     }
     endpoints_text(&ctl->endpoints, ",", endpoints, sizeof endpoints);
@@ -108,81 +98,21 @@ read_definitions(struct repair *run)
     run->versions = repair_read_versions(run, run->ctl);
 }
 
-/* Returns the old name from which a late mapping (machine/lineage.h) fills the attribute, or no
- * data. A history does not show that both names have the same value. */
-static struct bytes
-find_late_source(const struct repair *run, const char *name)
-{
-    struct bytes source = BYTES_NONE;
-    for (const struct machine *version = run->latest;
-         version != NULL && machine_version(version) >= run->ctl->migration && source.data == NULL;
-         version = lineage_before(version)) {
-        const int32_t attribute = repair_find_attribute(run, version, name);
-        if (attribute >= 0 && lineage_has_migration(version)) {
-            source = lineage_late_source(version, (uint16_t)attribute);
-        }
-    }
-    return source;
-}
-
-static void
-check_migration(struct repair *run)
-{
-    const struct ctl *ctl = run->ctl;
-    const json_int_t first = json_integer_at(json_array_get(run->versions, 0), "version");
-    if (ctl->migration > machine_version(run->latest) ||
-        (ctl->migration != 0 && ctl->migration <= (uint64_t)first)) {
-        fprintf(stderr, "--migration: machine '%s' has no migration to version %" PRIu64 ".\n",
-                run->machine, ctl->migration);
-        run->status = EXIT_USAGE;
-    }
-    for (uint32_t i = 0; i < ctl->values_count; i++) {
-        const struct bytes source = find_late_source(run, ctl->values[i]);
-        if (source.data != NULL) {
-            fprintf(stderr,
-                    "--value: cannot repair `%s`, because the original values are stored under its "
-                    "old name `%.*s`. Put a version that declares the old name again, migrate, and "
-                    "pass that name to --value.\n",
-                    ctl->values[i], BYTES_FORMAT(source));
-            run->status = EXIT_USAGE;
-        } else if (repair_find_attribute(run, run->latest, ctl->values[i]) < 0) {
-            fprintf(stderr,
-                    "--value: the latest version has no attribute `%s`. Check the spelling. If "
-                    "it was dropped by mistake, put a version that declares it again, and migrate. "
-                    "If it was dropped on purpose, omit this --value.\n",
-                    ctl->values[i]);
-            run->status = EXIT_USAGE;
-        } else if (ctl->requests_path == NULL && repair_is_personal(run, ctl->values[i])) {
-            fprintf(stderr,
-                    "--value: `%s` is personal, so add --requests FILE with the erasure requests "
-                    "since the migration, which may have missed these orders. If there were none, "
-                    "pass an empty file.\n",
-                    ctl->values[i]);
-            run->status = EXIT_USAGE;
-        }
-    }
-}
-
 static void
 prepare_repair(struct repair *run)
 {
     struct ctl *ctl = run->ctl;
     read_definitions(run);
-    if (run->status == EXIT_OK) {
-        check_migration(run);
-    }
     json_t *hello = repair_read(run, ctl, "hello", NULL);
     require_permission(run, hello, "amend");
     if (run->mode == &repair_removed) {
         require_permission(run, hello, "write");
     }
-    if (run->test_node.side != NULL) {
-        test_node_verify(run, hello);
-        run->test_node.side->timeout_ms = bulk_deadline_ms(ctl);
-    }
+    test_node_verify(run, hello);
+    run->test_node.side->timeout_ms = bulk_deadline_ms(ctl);
     json_decref(hello);
     ctl->timeout_ms = bulk_deadline_ms(ctl); /* All further reads must outlast an election. */
-    if (run->status == EXIT_OK && ctl->requests_path != NULL) {
+    if (run->status == EXIT_OK) {
         repair_requests_read(run, ctl->requests_path);
     }
     if (run->status == EXIT_OK && !repair_summary_open(&run->summary, ctl)) {
@@ -214,9 +144,7 @@ run_order_repair(struct ctl *ctl)
 {
     struct repair run = {.ctl = ctl,
                          .machine = ctl->arguments[0],
-                         .mode = ctl->erased != NULL   ? &repair_erased
-                                 : ctl->migration != 0 ? &repair_migrated
-                                                       : &repair_removed};
+                         .mode = ctl->erased != NULL ? &repair_erased : &repair_removed};
     ctl->subject_machine = run.machine;
     ctl->reason = ctl->reason != NULL ? ctl->reason : "repair";
     const char *error = find_repair_usage_error(ctl);

@@ -1,5 +1,5 @@
 /*
- * repair: the state of one run of `order repair`, and the interface of its three modes.
+ * repair: the state of one run of `order repair`, and the interface of its two modes.
  *
  * A mode lists the ids of *candidates*. batch.c reads these orders, lets the mode decide each one,
  * and sends the writes. A run stores nothing: the request id of each write marks its event as a
@@ -15,10 +15,10 @@
 #include "repair/test_node.h"
 #include "versions/catalog.h"
 
-/* Prefixes of request ids. An amendment adds the order's seq. */
+/* Prefixes of request ids. An amendment adds the order's seq. Histories can also have
+ * `order-repair.migrated.` from 0.9.0, which marks an ordinary amendment for both modes. */
 #define REPAIR_MARK "order-repair."
 #define REPAIR_MARK_ERASED REPAIR_MARK "erased."
-#define REPAIR_MARK_MIGRATED REPAIR_MARK "migrated."
 
 struct repair_candidate {
     const char *id;
@@ -30,8 +30,6 @@ struct repair_candidate {
     bool is_done;     /* An earlier run has repaired the order. */
     bool is_exempt;   /* Its id belongs in the file of --repaired. */
     const char *code; /* Why the order is skipped, or a value that must not return. */
-    json_t *skipped;  /* The `code` and `attribute` of each other value that is not repaired. */
-    json_t *used;     /* The events that have read a wrong value. */
 
     json_t *refusal;   /* The details of the cluster's refusal. */
     bool is_overtaken; /* The order has changed since it was read. */
@@ -46,7 +44,7 @@ struct repair_mode {
     /* `history` is NULL if history_side() has returned NULL. */
     void (*decide)(struct repair *run, struct repair_candidate *order, json_t *history);
 };
-extern const struct repair_mode repair_erased, repair_removed, repair_migrated;
+extern const struct repair_mode repair_erased, repair_removed;
 
 struct repair {
     struct ctl *ctl;

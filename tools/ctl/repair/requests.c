@@ -202,8 +202,7 @@ static void
 check_ids(struct repair *run, json_t *ids)
 {
     json_t *now = repair_get_orders(run, run->ctl, ids);
-    json_t *then =
-        run->test_node.side != NULL ? repair_get_orders(run, run->test_node.side, ids) : NULL;
+    json_t *then = repair_get_orders(run, run->test_node.side, ids);
     for (size_t i = 0; i < json_array_size(ids) && run->status == EXIT_OK; i++) {
         const char *id = json_string_value(json_array_get(ids, i));
         if (!json_is_object(json_array_get(now, i)) && !json_is_object(json_array_get(then, i))) {
@@ -301,8 +300,9 @@ seek_id(struct repair *run, struct repair_pages *pages, size_t *index, const cha
 
 /* Subtracts one sorted list from the other, so that the erased orders need no memory. */
 void
-repair_requests_add_pending(struct repair *run, struct ctl *side)
+repair_requests_add_pending(struct repair *run)
 {
+    struct ctl *side = run->test_node.side;
     struct repair_pages all = {
         .side = side, .method = "order.forgotten", .params = json_pack("{s:b}", "waiting", true)};
     struct repair_pages erased = {
@@ -363,16 +363,6 @@ repair_is_requested(struct repair *run, const struct repair_candidate *order)
     const bool is_found_then = has_requested_value(run, order->then);
     const bool is_found_now = has_requested_value(run, order->now);
     return is_found_then || is_found_now || json_object_get(run->requests.keys, order->id) != NULL;
-}
-
-bool
-repair_is_requested_in(struct repair *run, const json_t *events)
-{
-    bool is_found = false;
-    for (size_t i = 0; i < json_array_size(events) && run->requests.keys != NULL; i++) {
-        is_found |= has_requested_value(run, json_array_get(events, i));
-    }
-    return is_found;
 }
 
 void

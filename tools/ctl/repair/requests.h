@@ -1,6 +1,6 @@
 /*
  * requests: the real erasure requests that a repair must respect. They come from the file of
- * --requests, and from the pending erasures of the cluster or the test node.
+ * --requests, and from the pending erasures of the test node.
  *
  * Values are compared here, and not by an index of the test node, which may be missing or cover
  * only live orders. The comparison is never stricter than that of `order forget --match`.
@@ -27,13 +27,11 @@ struct repair_requests {
 
 /* These two fail the run after printing an error. */
 void repair_requests_read(struct repair *run, const char *path);
-void repair_requests_add_pending(struct repair *run, struct ctl *side);
+void repair_requests_add_pending(struct repair *run);
 
 bool repair_is_pending(const struct repair *run, const struct repair_candidate *order);
 /* Reports whether a line of the file selects the order. */
 bool repair_is_requested(struct repair *run, const struct repair_candidate *order);
-/* Reports whether a request names a value that one of these events has set. */
-bool repair_is_requested_in(struct repair *run, const json_t *events);
 /* Warns of the values that no candidate had. */
 void repair_requests_warn(const struct repair_requests *requests);
 void repair_requests_free(struct repair_requests *requests);

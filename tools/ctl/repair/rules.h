@@ -9,9 +9,6 @@
 
 #include "repair/repair.h"
 
-/* Reports whether the event has read the attribute, in a condition, a computed value, an effect, a
- * resource, a timeout or the check of an owner. Errs towards true. */
-bool repair_event_reads(const struct repair *run, const json_t *event, const char *name);
 /* Reports whether the event can compute the attribute. If the result equals the order's value, the
  * event does not show it. */
 bool repair_event_may_compute(const struct repair *run, const json_t *event, const char *name);

@@ -10,8 +10,6 @@
 #include "repair/reads.h"
 #include "tools/json.h"
 
-enum { COUNTED_IDS_MAX = 1000000 }; /* Further orders are repaired once, but may count twice. */
-
 static const char *const explanations[][2] = {
     {"requested", "its erasure was requested"},
     {"due", "its period in the latest version, `keep` or `forget`, is over"},
@@ -26,11 +24,7 @@ static const char *const explanations[][2] = {
                 "has; check which are right"},
     {"id_reused", "another order has its id"},
     {"not_removed", "the cluster does not have it, but retention is not the cause"},
-    {"set_later", "a later event or migration may have set the attribute; check its current value"},
-    {"not_migrated", "a later version declares or converts the attribute; run `machine migrate`"},
-    {"converted",
-     "another migration also changes the order's values; check them, and amend any that are wrong"},
-    {"history_removed", "its history no longer has the values; add --from, or amend it by hand"},
+    {"converted", "a migration has dropped or converted a value; check it, and amend it by hand"},
     {"history_too_long", "it has too many events; amend it by hand"},
     {"version_conflict", "it has changed meanwhile; run the command again"},
 };
@@ -46,19 +40,12 @@ explain_code(const char *code)
     return "the cluster refuses the repair";
 }
 
-bool
-repair_is_rightful(const char *code)
-{
-    return strcmp(code, "requested") == 0 || strcmp(code, "due") == 0;
-}
-
 /* -- Counting -------------------------------------------------------------------------------- */
 
 bool
 repair_summary_open(struct repair_summary *summary, const struct ctl *ctl)
 {
     summary->reasons = json_object();
-    summary->counted = json_object();
     if (ctl->repaired_path != NULL && !ctl->dry_run &&
         (summary->exempt = fopen(ctl->repaired_path, "ae")) == NULL) {
         fprintf(stderr, "--repaired: cannot write '%s': %s.\n", ctl->repaired_path,
@@ -79,38 +66,6 @@ report_skip(struct repair_summary *summary, const char *id, const char *code, js
               attribute[0] != '\0' ? ", attribute " : "", attribute, explain_code(code));
 }
 
-/* Reports each problem, but counts the order once, preferably under a code that needs a review. */
-static void
-add_skip(struct repair_summary *summary, const struct repair_candidate *order)
-{
-    const char *code = order->code;
-    for (size_t i = 0; i < json_array_size(order->skipped); i++) {
-        json_t *value = json_array_get(order->skipped, i);
-        report_skip(summary, order->id, repair_text(value, "code"), value);
-    }
-    if (code != NULL && !repair_is_rightful(code)) {
-        report_skip(summary, order->id, code, order->refusal);
-    } else if (order->skipped != NULL) {
-        code = repair_text(json_array_get(order->skipped, 0), "code");
-    }
-    summary->skipped++;
-    json_set(summary->reasons, code, json_integer(json_integer_at(summary->reasons, code) + 1));
-}
-
-static void
-add_use(struct repair_summary *summary, const char *id, json_t *use)
-{
-    json_t *row = json_pack("{s:s, s:s, s:s}", "id", id, "code", "used", "message",
-                            "the event used the damaged value; check its results and effects");
-    (void)json_object_update(row, use);
-    summary->used++;
-    bulk_skip(&summary->skips, row,
-              "Event %s of '%s' (seq %" JSON_INTEGER_FORMAT
-              ") used the damaged value of `%s`; check its results and effects.",
-              repair_text(use, "event"), id, json_integer_at(use, "seq"),
-              repair_text(use, "attribute"));
-}
-
 void
 repair_summary_add(struct repair_summary *summary, const struct repair_candidate *order)
 {
@@ -118,25 +73,18 @@ repair_summary_add(struct repair_summary *summary, const struct repair_candidate
     if (order->is_exempt && summary->exempt != NULL) {
         fprintf(summary->exempt, "%s\n", order->id);
     }
-    /* An order that changes its state moves to the end of order.list, and so appears again. */
-    const json_t *earlier = json_object_get(summary->counted, order->id);
-    const json_int_t reported_uses = json_integer_value(earlier);
-    for (size_t i = (size_t)reported_uses; i < json_array_size(order->used); i++) {
-        add_use(summary, order->id, json_array_get(order->used, i));
+    summary->repaired += order->write != NULL;
+    summary->without_personal += order->write != NULL && order->erases;
+    summary->already_repaired += order->write == NULL && order->is_done;
+    const char *code = order->code;
+    if (code == NULL) {
+        return;
     }
-    if (earlier == NULL) {
-        summary->repaired += order->write != NULL;
-        summary->without_personal += order->write != NULL && order->erases;
-        summary->already_repaired += order->write == NULL && order->is_done;
-    }
-    const bool is_skipped = order->code != NULL || order->skipped != NULL;
-    if (earlier == NULL && is_skipped) {
-        add_skip(summary, order);
-    }
-    if ((order->write != NULL || order->is_done || is_skipped || order->used != NULL) &&
-        json_is_false(json_object_get(order->now, "final")) &&
-        json_object_size(summary->counted) < COUNTED_IDS_MAX) {
-        json_set(summary->counted, order->id, json_natural(json_array_size(order->used)));
+    summary->skipped++;
+    json_set(summary->reasons, code, json_integer(json_integer_at(summary->reasons, code) + 1));
+    /* With these two codes, the order must stay as it is, so nothing needs a review. */
+    if (strcmp(code, "requested") != 0 && strcmp(code, "due") != 0) {
+        report_skip(summary, order->id, code, order->refusal);
     }
 }
 
@@ -161,7 +109,6 @@ repair_summary_close(struct repair_summary *summary)
         fprintf(stderr, "--repaired: the file is incomplete; run the command again.\n");
     }
     json_decref(summary->reasons);
-    json_decref(summary->counted);
     return bulk_skips_close(&summary->skips) && is_closed;
 }
 
@@ -212,10 +159,8 @@ describe_losses(const struct repair *run)
     if (run->mode == &repair_erased) {
         return "the erased values, actors, reasons and traces in earlier events";
     }
-    return run->mode == &repair_removed
-               ? "removed events and their request ids, orders that the test node never had, and "
-                 "amendments after its time"
-               : "the results and effects of events and later migrations that used a damaged value";
+    return "removed events and their request ids, orders that the test node never had, and "
+           "amendments after its time";
 }
 
 static void
@@ -237,10 +182,7 @@ print_repair_sentences(const struct repair *run)
         printf("  skipped, %s: %" JSON_INTEGER_FORMAT " (%s)\n", code, json_integer_value(count),
                explain_code(code));
     }
-    if (summary->used > 0) {
-        printf("  events that used a damaged value: %" PRIu64 "\n", summary->used);
-    }
-    if (summary->repaired + summary->already_repaired + summary->skipped + summary->used == 0) {
+    if (summary->repaired + summary->already_repaired + summary->skipped == 0) {
         printf("No order needs this repair.%s\n",
                run->mode == &repair_erased
                    ? " --erased needs the exact reason of the event @forget in `order history`."
@@ -285,7 +227,6 @@ repair_summary_print(struct repair *run)
     json_set(sums, "already_repaired", json_natural(summary->already_repaired));
     json_set(sums, "skipped", json_natural(summary->skipped));
     json_set(sums, "reasons", json_incref(summary->reasons));
-    json_set(sums, "used", json_natural(summary->used));
     json_set(sums, "complete", json_boolean(!summary->is_incomplete));
     json_set(sums, "not_repaired", json_text(describe_losses(run)));
     json_set(sums, "consumers", receivers);

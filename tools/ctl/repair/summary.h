@@ -16,8 +16,7 @@ struct repair_summary {
     struct bulk_skips skips; /* Everything that the operator must review. */
     FILE *exempt;            /* NULL without --repaired, and in a dry run. */
     json_t *reasons;         /* The number of skipped orders, by code. */
-    json_t *counted;         /* Ids of live orders, which a list can return twice. */
-    uint64_t examined, repaired, without_personal, already_repaired, skipped, used;
+    uint64_t examined, repaired, without_personal, already_repaired, skipped;
     bool is_incomplete; /* Retention has removed events that are newer than the test node. */
     int64_t progress_us;
 };
@@ -30,8 +29,5 @@ bool repair_summary_flush(struct repair_summary *summary);
 void repair_summary_print(struct repair *run);
 /* Returns false after printing an error. */
 bool repair_summary_close(struct repair_summary *summary);
-
-/* Reports whether an order with this code must stay as it is, so that nothing needs a review. */
-bool repair_is_rightful(const char *code);
 
 #endif

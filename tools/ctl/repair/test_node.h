@@ -14,7 +14,7 @@
 struct repair;
 
 struct test_node {
-    struct ctl *side; /* NULL without --from. Has only `client`, `node`, `root` and a timeout. */
+    struct ctl *side; /* Has only `client`, `node`, `root` and a timeout. */
     uint64_t last_seq;
 };
 

@@ -58,8 +58,6 @@ bool lineage_has_migration(const struct machine *machine);
 bool lineage_sets(const struct machine *machine, uint16_t attribute);
 /* Like lineage_sets(), for `default`. */
 bool lineage_defaults(const struct machine *machine, uint16_t attribute);
-/* Reports whether `migrate` of this version lists the name under `drop`. */
-bool lineage_drops(const struct machine *machine, struct bytes name);
 /* Like lineage_renamed_from(), but only for a late mapping. */
 struct bytes lineage_late_source(const struct machine *machine, uint16_t attribute);
 /* Returns the cluster level that a linked version needs for the names under its `migrate`. */

@@ -34,8 +34,6 @@ bool machine_way_accepts(const struct machine *machine, uint32_t way, uint16_t a
 bool machine_way_records(const struct machine *machine, uint32_t way, uint16_t attribute);
 /* Whether any entry of the event has `set` for the attribute. */
 bool machine_event_sets(const struct machine *machine, uint16_t event, uint16_t attribute);
-/* Whether any entry of the event changes the capacity of the resources that the attribute names. */
-bool machine_event_books(const struct machine *machine, uint16_t event, uint16_t attribute);
 /* The roles that may send an event. A client needs one of them. */
 struct machine_roles {
     bool given; /* If false, every client may send the event. */

@@ -28,7 +28,7 @@ FOREIGN = {"/v1/traces", "--volumes", "--immutable", "--size-only",
            "add_subdirectory", "commit_delay", "content_type", "current_date", "find_package",
            "https_proxy", "kubernetes_sd_configs", "relabel_configs", "user_id"}
 # Options of earlier releases, which the upgrade steps name.
-REMOVED = {"later_epoch", "--run", "--to-version"}
+REMOVED = {"later_epoch", "--migration", "--run", "--to-version", "--value"}
 # Names that a program derives from an example.
 DERIVED = {"order_no", "order_view", "pay_2", "pay_operation", "post_orders", "work_then_serve"}
 

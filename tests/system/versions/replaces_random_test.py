@@ -80,8 +80,8 @@ class Twins(harness.relay.Test):
 
     def create_orders(self, numbers, version):
         def attributes(number):
-            values = {"euros" if version == 1 else "cents": self.rng.choice([0, 5, 1234]), "code": str(number),
-                      "goods": {"mug": 1}} | ({"address": "Elm"} if version == 1 else {})
+            values = {"euros" if version == 1 else "cents": self.rng.choice([0, 5, 1234]),
+                      "code": str(number), "goods": {"mug": 1}} | ({"address": "Elm"} if version == 1 else {})
             return {name: value for name, value in values.items() if self.rng.random() < 0.85}
 
         self.for_both(self.client, [{"op": "create", "id": number, "machine_version": version,
@@ -177,7 +177,8 @@ class Twins(harness.relay.Test):
             if number in erased and order["final"]:  # Its erasure may be in progress.
                 for one in order, twin:
                     one["attributes"].pop("address", None)
-            self.assertEqual((order["state"], order["attributes"]), (twin["state"], twin["attributes"]), order)
+            for key in "state", "attributes":
+                self.assertEqual(order[key], twin[key], order)
             corrected += number < ORDERS and before[number]["machine_version"] == 2
         self.assertGreater(min(corrected, len(rows)), ORDERS // 10)
         held = [self.call("resource.get", kind=name, names=["mug"])["resources"][0]["held"] for name in TWINS]

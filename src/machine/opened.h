@@ -21,6 +21,7 @@ struct machine {
     const struct machine *before;
     const struct machine
         *replacing;                /* The newest version up to this one with `replaces`, or NULL. */
+    uint32_t replaces_floor;       /* Its own `replaces` concerns no order of an earlier version. */
     const struct aliases *aliases; /* By enum lineage_part. NULL if nothing was ever renamed. */
     struct aliases *own_aliases;
     /* `migrate` has a name that the version before does not have. */

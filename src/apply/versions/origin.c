@@ -185,23 +185,35 @@ is_repeatable(struct past *past, uint32_t origin)
 
 /* -- The origin -------------------------------------------------------------------------------- */
 
-/* Sets `*origin_out` to a point. Returns the reason why it is unknown, or NULL. */
-static const char *
-find_point(struct past *past, uint32_t first_version, uint32_t *origin_out)
+static uint32_t
+find_wrong_version(const struct past *past, uint32_t first_version, uint32_t point)
 {
-    uint32_t at = 0;
-    while (at < past->count &&
-           replaces_find_passed(first_version, machine_version(past->points[at].order.machine),
-                                past->input->to) != 0) {
-        at++;
+    return replaces_find_passed(first_version, machine_version(past->points[point].order.machine),
+                                past->input->to);
+}
+
+/* Returns the oldest point in a range from which an amendment has moved the order back, or 0. */
+static uint32_t
+find_retreat(const struct past *past)
+{
+    uint32_t at = past->count - 1;
+    while (at > 0 &&
+           (machine_version(past->points[at].order.machine) <= machine_version(past->input->from) ||
+            find_wrong_version(past, 0, at) == 0)) {
+        at--;
     }
-    *origin_out = at;
+    return at;
+}
+
+/* Completes the point `at`. Returns the reason why it cannot be the origin, or NULL. */
+static const char *
+check_point(struct past *past, uint32_t first_version, uint32_t at)
+{
     if (at == past->count) {
         return past->is_cut || first_version == 0 ? "its history is incomplete"
                                                   : "it has a later event";
     }
-    return at == 0                    ? NULL
-           : !rewind_values(past, at) ? "its history is incomplete"
+    return !rewind_values(past, at)   ? "its history is incomplete"
            : !is_repeatable(past, at) ? "it was amended with its migration"
                                       : NULL;
 }
@@ -211,19 +223,29 @@ origin_find(const struct migration_input *input, struct hazards *hazards)
 {
     const struct order_side present = {input->from, input->record->state,
                                        input->record->attributes};
-    const uint32_t version = machine_version(input->from);
-    if (replaces_find_passed(0, version, input->to) == 0) {
+    const struct machine *replacing = replaces_newest(input->to);
+    if (replacing == NULL || machine_version(replacing) <= machine_version(input->from)) {
         return present;
     }
     struct past past = {.input = input, .points = {{.order = present}}, .count = 1};
     read_migrations(&past);
+    uint32_t at = find_retreat(&past);
+    if (find_wrong_version(&past, 0, at) == 0) {
+        return present;
+    }
     const uint32_t first_version = find_first_version(&past);
-    uint32_t origin;
-    const char *why = find_point(&past, first_version, &origin);
+    const uint32_t wrong = find_wrong_version(&past, first_version, at);
+    if (wrong == 0) {
+        return present;
+    }
+    while (at < past.count && find_wrong_version(&past, first_version, at) != 0) {
+        at++;
+    }
+    const char *why = check_point(&past, first_version, at);
     if (why != NULL) {
         hazards_add(hazards, HAZARD_REPLACED,
                     "the order may keep wrong values from `migrate` of version %u, because %s",
-                    replaces_find_passed(first_version, version, input->to), why);
+                    wrong, why);
     }
-    return why == NULL ? past.points[origin].order : present;
+    return why == NULL ? past.points[at].order : present;
 }

@@ -274,21 +274,25 @@ check_values(const struct machine *machine, struct machine_error *error)
     return true;
 }
 
-/* Replacing only a part of a range would bring its wrong section back. */
+/* Sets `replaces_floor`. Rejects the overlaps of ranges that have no clear meaning. */
 static bool
-check_ranges(const struct machine *machine, struct machine_error *error)
+link_range(struct machine *machine, struct machine_error *error)
 {
     const uint32_t wrong = replaces_version(machine);
-    for (const struct machine *inner = machine->before->replacing;
-         wrong != 0 && inner != NULL && machine_version(inner) >= wrong;
-         inner = inner->before->replacing) {
-        if (replaces_version(inner) < wrong) {
+    for (const struct machine *earlier = machine->before->replacing;
+         wrong != 0 && earlier != NULL && machine_version(earlier) >= wrong;
+         earlier = earlier->before->replacing) {
+        const uint32_t start = replaces_version(earlier);
+        if (start >= wrong) {
+            continue;
+        }
+        if (machine_version(earlier) == wrong || earlier->replaces_floor != 0) {
             return reject_link(error,
                                "version %u already replaces version %u: write `replaces: %u`, with "
                                "all steps that orders from before that version need",
-                               machine_version(inner), replaces_version(inner),
-                               replaces_version(inner));
+                               machine_version(earlier), start, start);
         }
+        machine->replaces_floor = start > machine->replaces_floor ? start : machine->replaces_floor;
     }
     return true;
 }
@@ -310,5 +314,5 @@ lineage_link(struct machine *machine, const struct machine *before, struct machi
            check_no_old_names(machine, LINEAGE_ATTRIBUTE, error_out) &&
            (migration == NULL ||
             (check_drops(machine, error_out) && check_types(machine, error_out) &&
-             check_values(machine, error_out) && check_ranges(machine, error_out)));
+             check_values(machine, error_out) && link_range(machine, error_out)));
 }

@@ -15,15 +15,22 @@ replaces_newest(const struct machine *to)
     return to->replacing;
 }
 
+/* Reports whether `replaces` of a version applies to an order from the version `from`. */
+static bool
+concerns(const struct machine *replacing, uint32_t from)
+{
+    return replacing->replaces_floor <= from && from < replaces_version(replacing);
+}
+
 bool
 replaces_skips(uint32_t from, const struct machine *to, const struct machine *step)
 {
     const uint32_t version = machine_version(step);
-    bool skips = replaces_version(step) != 0 && replaces_version(step) <= from;
+    bool skips = replaces_version(step) != 0 && !concerns(step, from);
     for (const struct machine *later = to->replacing;
          !skips && later != NULL && machine_version(later) > version;
          later = later->before->replacing) {
-        skips = from < replaces_version(later) && replaces_version(later) <= version;
+        skips = concerns(later, from) && replaces_version(later) <= version;
     }
     return skips;
 }
@@ -39,7 +46,7 @@ only_renames(const struct machine *step)
             return false;
         }
     }
-    rest.states.count = rest.attributes.count = 0;
+    rest.states.count = rest.attributes.count = rest.replaces = 0;
     return definition_migration_is_empty(&rest);
 }
 
@@ -59,7 +66,8 @@ replaces_find_unnamed(const struct machine *from, const struct machine *to)
     uint32_t found = 0;
     for (const struct machine *step = to->replacing;
          step != NULL && machine_version(step) > machine_version(from); step = step->before) {
-        if (lineage_has_migration(step) && replaces_version(step) == 0 &&
+        if (lineage_has_migration(step) &&
+            (replaces_version(step) == 0 || concerns(step, machine_version(from))) &&
             replaces_skips(machine_version(from), to, step) && !is_named(to, step) &&
             !only_renames(step)) {
             found = machine_version(step);
@@ -75,7 +83,8 @@ replaces_find_passed(uint32_t created, uint32_t present, const struct machine *t
     for (const struct machine *later = to->replacing;
          later != NULL && machine_version(later) > present; later = later->before->replacing) {
         const uint32_t wrong = replaces_version(later);
-        if (created < wrong && wrong <= present && (lowest == 0 || wrong < lowest)) {
+        if ((created == 0 || concerns(later, created)) && wrong <= present &&
+            (lowest == 0 || wrong < lowest)) {
             lowest = wrong;
         }
     }

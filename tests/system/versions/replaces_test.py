@@ -234,6 +234,60 @@ class Replaces(harness.Test):
         self.migrate()
         self.assertEqual(self.values("a"), [(4, {"price": 1700})])
 
+    def test_two_wrong_versions_the_older_one_first(self):
+        self.put()
+        self.create("a", price=1)
+        self.create("b", price=2)
+        self.put("set: {price: 0}")
+        self.create("c", price=30)
+        self.put("set: {price: price * 7}")
+        self.call("order.migrate", machine=self.name, machine_version=3, accept=["values", "rules"],
+                  ids=[f"{self.name}/{order}" for order in "ac"])
+        self.put("replaces: 2, set: {price: price * 1000}")
+        self.call("order.migrate", machine=self.name, machine_version=4, accept=["values", "rules"],
+                  ids=[f"{self.name}/{order}" for order in "ac"])
+        self.send("a", "touch")
+        self.put("replaces: 3, set: {price: price * 100}")
+        self.migrate()
+        self.assertEqual(self.values("abc"), [(5, {"price": price}) for price in (1000, 2000, 3000)])
+
+    def test_skipping_an_earlier_correction_is_a_hazard(self):
+        self.put()
+        self.create("a", price=10)
+        self.put()
+        self.put("set: {price: 0}")
+        self.put("replaces: 3, set: {price: price * 100}")
+        self.migrate()
+        self.put("replaces: 2")
+        self.assertIn("also skips `migrate` of version 4", self.migrate(accept=None, status=4))
+        self.assertEqual(self.values("a"), [(4, {"price": 1000})])
+
+    def test_an_order_that_was_moved_back(self):
+        self.put()
+        self.create("a", price=17)
+        self.put("set: {price: price * 10}")
+        self.migrate()
+        self.call("order.amend", id=f"{self.name}/a", machine_version=1, migration=True, reason="r")
+        self.put("replaces: 2, set: {price: price * 100}")
+        self.migrate()
+        self.assertEqual(self.values("a"), [(3, {"price": 1700})])
+
+    def test_a_refused_order_is_listed_and_amended(self):
+        self.put("", f"note: {STRING}")
+        self.create("a", note="fragile")
+        self.put("drop: [note]")
+        self.migrate()
+        self.send("a", "touch")
+        self.put("replaces: 2", "note: {type: string, required: true}")
+        self.assertIn("a version of its own", self.migrate(status=4))
+        self.assertEqual(self.rows("before"), {"a": [{"note": "fragile"}]})
+        self.put("", f"note: {STRING}")
+        self.migrate(accept="replaced,rules")
+        version, before = self.rows("version", "before")["a"]
+        amendment = {"op": "amend", "id": f"{self.name}/a", "expect_version": version, "attributes": before}
+        self.ctl("order", "batch", "-", input=json.dumps(amendment | {"reason": "r"}))
+        self.assertEqual(self.values("a"), [(4, {"note": "fragile"})])
+
     def test_times_survive_and_workers_notice(self):
         states = "OPEN: {timeout: {after: 10d, event: finish}}"
         self.put(states=states)

@@ -62,7 +62,9 @@ struct migration {
 bool migration_decide(const struct migration_input *input, struct migration *migration_out,
                       struct hazards *hazards, struct outcome *refusal_out);
 
-/* Adds HAZARD_REFUSED with the reason and its remedy. The message has no value of the order. */
-void migration_explain(const struct outcome *refusal, struct hazards *hazards);
+/* Replaces the hazards by HAZARD_REFUSED, with the reason and its remedy, but keeps
+ * HAZARD_REPLACED. The message has no value of the order. */
+void migration_explain(const struct migration_input *input, const struct outcome *refusal,
+                       struct hazards *hazards);
 
 #endif

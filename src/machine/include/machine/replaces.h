@@ -4,7 +4,9 @@
  * A version R with `replaces: N` defines a *range*, from N to R - 1. An order from before N passes
  * the section of R instead of those of the range. An order from N on needs no substitute, so it
  * skips the section of R. The renames of a skipped section still apply, because they lose nothing.
- * Ranges are nested or disjoint.
+ *
+ * If N is inside an earlier range, the orders from before that range have never had N on their way.
+ * They skip the section of R too, and ignore its range.
  *
  * Thread: any; pure. The versions must be linked (machine/lineage.h).
  */
@@ -25,7 +27,8 @@ bool replaces_skips(uint32_t from, const struct machine *to, const struct machin
 uint32_t replaces_find_unnamed(const struct machine *from, const struct machine *to);
 
 /* Returns the lowest N whose wrong section may have changed an order that was created with version
- * `created`, has version `present`, and migrates to `to`. Returns 0 if there is none. */
+ * `created` (0 if unknown), has version `present`, and migrates to `to`. Returns 0 if there is
+ * none. */
 uint32_t replaces_find_passed(uint32_t created, uint32_t present, const struct machine *to);
 
 #endif

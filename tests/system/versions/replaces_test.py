@@ -146,7 +146,11 @@ class Replaces(harness.Test):
         self.assertEqual((result["left"], result["replaced"]), (1, [f"{self.name}/b"]))
 
         self.ctl("order", "amend", f"{self.name}/b", "-a", "price:=20", "--expect-version=3", "--reason=r")
-        self.migrate(accept="replaced")
+        self.ctl("machine", "migrate", self.name, "--accept=replaced", "--refused=/dev/full", status=1)
+        self.assertEqual(self.get("a")["machine_version"], 2)
+        self.file.unlink()
+        self.assertIn("1 order migrated", self.migrate("--limit=1", accept="replaced"))
+        self.assertIn("1 order migrated to version 3, 0 left", self.migrate(accept="replaced"))
         self.assertEqual(self.rows("before"), {"a": [{"price": 10}], "b": [{"price": 20}]})
         self.assertEqual(self.values("ab"), [(3, {"price": 10}), (3, {"price": 20})])
         self.migrate(accept=None)
@@ -284,7 +288,8 @@ class Replaces(harness.Test):
         self.put("", f"note: {STRING}")
         self.migrate(accept="replaced,rules")
         version, before = self.rows("version", "before")["a"]
-        amendment = {"op": "amend", "id": f"{self.name}/a", "expect_version": version, "attributes": before}
+        amendment = {"op": "amend", "id": f"{self.name}/a", "expect_version": version + 1,
+                     "attributes": before}
         self.ctl("order", "batch", "-", input=json.dumps(amendment | {"reason": "r"}))
         self.assertEqual(self.values("a"), [(4, {"note": "fragile"})])
 

@@ -35,11 +35,9 @@ is_same_file(const char *one, const char *other)
            a.st_ino == b.st_ino;
 }
 
-bool
-bulk_skips_open(struct bulk_skips *skips, const struct ctl *ctl, const char *noun,
-                const char *input)
+static bool
+open_skips(struct bulk_skips *skips, const char *input)
 {
-    *skips = (struct bulk_skips){.path = ctl->refused_path, .noun = noun};
     if (skips->path == NULL) {
         return true;
     }
@@ -47,24 +45,40 @@ bulk_skips_open(struct bulk_skips *skips, const struct ctl *ctl, const char *nou
         fprintf(stderr, "--refused: '%s' is the input file; choose another one.\n", skips->path);
         return false;
     }
-    skips->file = fopen(skips->path, "we");
+    skips->file = fopen(skips->path, skips->keeps_all ? "ae" : "we");
     if (skips->file == NULL) {
         fprintf(stderr, "--refused: cannot write '%s': %s.\n", skips->path, strerror(errno));
     }
     return skips->file != NULL;
 }
 
+bool
+bulk_skips_open(struct bulk_skips *skips, const struct ctl *ctl, const char *noun,
+                const char *input)
+{
+    *skips = (struct bulk_skips){.path = ctl->refused_path, .noun = noun};
+    return open_skips(skips, input);
+}
+
+bool
+bulk_skips_append(struct bulk_skips *skips, const struct ctl *ctl, const char *noun)
+{
+    *skips = (struct bulk_skips){.path = ctl->refused_path, .noun = noun, .keeps_all = true};
+    return open_skips(skips, NULL);
+}
+
 void
 bulk_skip(struct bulk_skips *skips, json_t *row, const char *format, ...)
 {
-    if (++skips->count <= PRINTED_SKIPS_MAX) {
+    const bool prints_all = skips->keeps_all && skips->file == NULL;
+    if (++skips->count <= PRINTED_SKIPS_MAX || prints_all) {
         va_list arguments;
         va_start(arguments, format);
         (void)vfprintf(stderr, format, arguments);
         va_end(arguments);
         (void)fputc('\n', stderr);
     }
-    if (skips->count == PRINTED_SKIPS_MAX && skips->file == NULL) {
+    if (skips->count == PRINTED_SKIPS_MAX && skips->file == NULL && !prints_all) {
         fprintf(stderr,
                 "Further %s are counted but not shown; add --refused FILE to save them all.\n",
                 skips->noun);

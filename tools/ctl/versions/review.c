@@ -53,7 +53,7 @@ find_passage(const struct review *review, const json_t *order, const json_t *eve
         first = version < first ? version : first;
     }
     passage.wrong = replaces_find_passed(first, version_of(order), review->latest);
-    /* With --accept replaced, the order has already left that version. */
+    /* An amendment may have moved the order back. */
     for (size_t i = count; is_live && passage.wrong == 0 && i-- > 0;) {
         passage.wrong =
             replaces_find_passed(first, version_of(json_array_get(events, i)), review->latest);
@@ -221,12 +221,19 @@ finish_order(void *context, void *item, const struct qo_result *result)
 }
 
 struct review *
-review_open(struct ctl *ctl, const struct machine *latest, struct hazard_report *report)
+review_open(struct ctl *ctl, const struct machine *latest, struct hazard_report *report,
+            bool is_final)
 {
     struct review *review = mem_zalloc(sizeof *review);
-    if (!bulk_skips_open(&review->skips, ctl, "uncorrected orders", NULL)) {
+    const char *noun = "uncorrected orders";
+    if (is_final ? !bulk_skips_append(&review->skips, ctl, noun)
+                 : !bulk_skips_open(&review->skips, ctl, noun, NULL)) {
         mem_free(review);
         return NULL;
+    }
+    if (review->skips.file != NULL) {
+        (void)setvbuf(review->skips.file, NULL, _IOLBF,
+                      0); /* An interrupted run leaves whole rows. */
     }
     review->ctl = review->orders.ctl = review->histories.ctl = ctl;
     review->orders.context = review->histories.context = review;
@@ -238,10 +245,9 @@ review_open(struct ctl *ctl, const struct machine *latest, struct hazard_report 
     return review;
 }
 
-void
-review_add_live(struct review *review, const struct qo_result *result)
+bool
+review_add_live(struct review *review, const json_t *ids)
 {
-    json_t *ids = json_of_key(result, "replaced");
     for (size_t i = 0; i < json_array_size(ids) && review->status == EXIT_OK; i++) {
         struct qo_request request = {.method = QO_METHOD_GET,
                                      .id = json_string_value(json_array_get(ids, i))};
@@ -250,10 +256,10 @@ review_add_live(struct review *review, const struct qo_result *result)
             bulk_send(&review->orders, &request, NULL);
         }
     }
-    json_decref(ids);
-    /* Leaves the client's queue to the migration. */
     bulk_drain(&review->orders);
     bulk_drain(&review->histories);
+    return review->status == EXIT_OK &&
+           (review->skips.file == NULL || ferror(review->skips.file) == 0);
 }
 
 void

@@ -7,16 +7,19 @@
 #ifndef CTL_VERSIONS_REVIEW_H
 #define CTL_VERSIONS_REVIEW_H
 
+#include <jansson.h>
+
 #include "ctl.h"
 #include "machine/machine.h"
 #include "render/hazard_report.h"
 
 /* Creates the file of --refused. Returns NULL after printing an error. Ended orders are added to
- * `report`, because no node reports them. */
+ * `report`, because no node reports them. If the listed orders will migrate, `is_final` keeps the
+ * rows of earlier runs. */
 struct review *review_open(struct ctl *ctl, const struct machine *latest,
-                           struct hazard_report *report);
-/* Lists the orders under `replaced` in a result of order.migrate. */
-void review_add_live(struct review *review, const struct qo_result *result);
+                           struct hazard_report *report, bool is_final);
+/* Lists the orders with these ids. Returns false unless all their rows are written. */
+bool review_add_live(struct review *review, const json_t *ids);
 /* Lists an ended order if its history shows that it has passed a replaced section. */
 void review_check_ended(struct review *review, const struct qo_order *order);
 /* Completes the list, and writes the number of its orders. Returns the exit status. */

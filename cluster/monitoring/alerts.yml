@@ -218,6 +218,21 @@ groups:
           summary: "{{ $labels.instance }} has too little disk space to compact its orders"
           description: "Writes continue, but reads become slower. The log line `compaction_waits` shows how many bytes must be free."
 
+      - alert: QuorderStoreDamaged
+        expr: quorder_store_damaged == 1
+        labels: {severity: page}
+        annotations:
+          summary: "The file {{ $labels.file }} in the store of {{ $labels.instance }} is damaged"
+          description: "The node exits when it needs the damaged data. Rebuild it from an intact member: follow docs/operate/runbooks/damaged-store.md."
+
+      - alert: QuorderScrubLate
+        expr: quorder_scrub_age_seconds > 7 * 86400
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has not finished a scrub of its store for {{ $value | humanizeDuration }}"
+          description: "Damage may go unnoticed until the last intact backup has expired. Look for `scrub_failed` in its log, and compare the size of its store with docs/operate/sizing.md."
+
       - alert: QuorderMemberBehind
         expr: quorder_member_lag_entries > 10000
         for: 5m

@@ -5,4 +5,4 @@ qo_module(backup
         include/backup/lineage.h include/backup/manifest.h include/backup/ranges.h include/backup/rivals.h
         include/backup/sealed.h include/backup/series.h include/backup/scrub.h include/backup/successor.h
     USES_IN_HEADERS common
-    USES apply)
+    USES apply store)

@@ -10,6 +10,7 @@
 
 #include "backup/archive.h"
 #include "common/assert.h"
+#include "store/table_check.h"
 #include "tar.h"
 
 enum { PIECE_BYTES = 1024 * 1024, SECOND_US = 1000000 };
@@ -23,6 +24,8 @@ struct reader {
     struct tar_file file; /* The file that is being read. */
     struct buf piece, text;
     struct buf found; /* The files so far, as struct manifest_file. */
+    struct table_check check;
+    char damaged_table[MANIFEST_NAME_MAX + 1]; /* The first one, or "". */
     char *why;
 };
 
@@ -104,13 +107,31 @@ check_sink(struct reader *reader, bool done)
            report_failure(reader, "cannot write %s: %s", reader->file.name, strerror(errno));
 }
 
+/* Only notes damage, because the archive's own checksums may explain it. */
+static bool
+check_table(struct reader *reader, struct table_file file, uint64_t offset)
+{
+    uint64_t number = table_number(reader->file.name);
+    if (number == 0 || reader->damaged_table[0] != '\0') {
+        return true;
+    }
+    enum table_verdict verdict =
+        table_check_part(&reader->check, number, file, offset, PIECE_BYTES);
+    if (verdict == TABLE_DAMAGED) {
+        memcpy(reader->damaged_table, reader->file.name, sizeof reader->damaged_table);
+    }
+    return verdict != TABLE_UNREAD ||
+           report_failure(reader, "%s cannot be read: %s", reader->file.name, strerror(errno));
+}
+
 static bool
 read_content(struct reader *reader, struct sha256_stream *checksum)
 {
     const struct archive_sink *sink = reader->sink;
+    const struct table_file file = {reader->fd, reader->at, reader->file.size};
     for (uint64_t left = reader->file.size; left > 0;) {
         size_t size = left < PIECE_BYTES ? (size_t)left : PIECE_BYTES;
-        if (!read_piece(reader, size)) {
+        if (!read_piece(reader, size) || !check_table(reader, file, file.size - left)) {
             return false;
         }
         hash_stream_add(checksum, buf_bytes(&reader->piece));
@@ -201,7 +222,9 @@ read_manifest(struct reader *reader, struct manifest *manifest_out)
         return report_failure(reader, "its manifest, at byte %" PRIu64 ", cannot be used: %s", at,
                               why);
     }
-    if (!compare_files(reader, manifest_out)) {
+    if (!compare_files(reader, manifest_out) ||
+        (reader->damaged_table[0] != '\0' &&
+         !report_failure(reader, "%s " ARCHIVE_DAMAGED_TABLE, reader->damaged_table))) {
         manifest_free(manifest_out);
         return false;
     }
@@ -252,6 +275,7 @@ archive_read(const char *path, enum archive_pass pass, const struct archive_sink
     buf_free(&reader.piece);
     buf_free(&reader.text);
     buf_free(&reader.found);
+    table_check_free(&reader.check);
     return right;
 }
 

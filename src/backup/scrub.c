@@ -22,7 +22,8 @@
 struct verdict {
     uint64_t fingerprint;
     bool is_read, is_intact;
-    bool is_fresh; /* The file was read in this round. */
+    bool has_damaged_table; /* It is the only defect of this full backup. */
+    bool is_fresh;          /* The file was read in this round. */
     struct series_contents contents;
 };
 
@@ -97,20 +98,30 @@ sort_verdicts(struct round *round)
 
 enum evidence { EVIDENCE_CACHED, EVIDENCE_FRESH };
 
-/* Like series_check_state(), but uses and updates the verdicts. */
+/* Returns whether a full backup is intact, and uses and updates the verdicts. Like
+ * series_check_state(), it drops a damaged one, except for the newest one with a damaged table. */
 static bool
 check_full_backup(struct round *round, uint32_t at, enum evidence evidence)
 {
-    char why[ARCHIVE_WHY_MAX];
+    char path[SERIES_PATH_MAX], why[ARCHIVE_WHY_MAX];
+    struct manifest manifest = {0};
     struct series *series = &round->series;
     struct verdict *verdict = find_verdict(round, series->states[at].name);
+    series_path(series, series->states[at].name, path);
+    (void)snprintf(why, sizeof why, "%.700s is damaged", path);
     if (!verdict->is_read ||
         (evidence == EVIDENCE_FRESH && verdict->is_intact && !verdict->is_fresh)) {
-        verdict->is_intact = series_check_state(series, at);
+        verdict->is_intact = archive_read(path, ARCHIVE_READ, NULL, &manifest, why);
+        verdict->has_damaged_table = strstr(why, ARCHIVE_DAMAGED_TABLE) != NULL;
         verdict->is_read = verdict->is_fresh = true;
+        manifest_free(&manifest);
+    }
+    if (verdict->has_damaged_table && at + 1 == series->states_count) {
+        (void)snprintf(round->scrub->result.why, ARCHIVE_WHY_MAX,
+                       "a table in %.700s " ARCHIVE_DAMAGED_TABLE
+                       ", so the last intact full backup and all later log files are kept",
+                       path);
     } else if (!verdict->is_intact) {
-        (void)snprintf(why, sizeof why, "%.400s/%s is damaged", series->directory,
-                       series->states[at].name);
         series_drop_state(series, at, why);
     }
     return verdict->is_intact;
@@ -133,8 +144,9 @@ check_latest(struct round *round)
 {
     struct series *series = &round->series;
     struct scrub_result *result = &round->scrub->result;
-    while (series->states_count > 0 &&
-           !check_full_backup(round, series->states_count - 1, EVIDENCE_CACHED)) {
+    for (uint32_t count = series->states_count; count > 0 && count == series->states_count;
+         count--) {
+        (void)check_full_backup(round, count - 1, EVIDENCE_CACHED); /* It may drop the backup. */
     }
     if (series->states_count == 0) {
         return;
@@ -288,12 +300,13 @@ prune_epochs(struct round *round, const struct ranges *ranges)
     const struct series *series = &round->series;
     for (uint64_t epoch = series_next_epoch(series, 0); epoch != 0 && epoch < scrub->epoch;
          epoch = series_next_epoch(series, epoch)) {
-        if (scrub->result.is_restorable && has_epoch_expired(round, ranges, epoch)) {
-            if (!check_full_backup(round, series->states_count - 1, EVIDENCE_FRESH)) {
-                scrub->result.is_restorable = false;
-                return;
-            }
-            prune_files(round, epoch, series->states_count, UINT64_MAX);
+        const uint32_t count = series->states_count;
+        if (scrub->result.is_restorable && has_epoch_expired(round, ranges, epoch) &&
+            check_full_backup(round, count - 1, EVIDENCE_FRESH)) {
+            prune_files(round, epoch, count, UINT64_MAX);
+        } else if (series->states_count < count) { /* The newest one was dropped. */
+            scrub->result.is_restorable = false;
+            return;
         } else if (scrub->count == 0) {
             prune_within(round, epoch);
         }

@@ -18,6 +18,12 @@ hash_xxh64(struct bytes bytes)
     return XXH64(bytes.data, bytes.size, 0);
 }
 
+uint64_t
+hash_xxh3(struct bytes bytes)
+{
+    return XXH3_64bits(bytes.data, bytes.size);
+}
+
 uint32_t
 hash_crc32c_more(uint32_t crc, struct bytes bytes)
 {

@@ -70,6 +70,7 @@ fill_member_status(const struct consensus *consensus, const struct raft_server *
                                                : CONSENSUS_SPARE;
     out->known = self || progress != NULL;
     out->leads_last = (fitness_flags(&consensus->fitness, out->id) & FITNESS_LEADS_LAST) != 0;
+    out->damaged = (fitness_flags(&consensus->fitness, out->id) & FITNESS_DAMAGED) != 0;
     out->clock_known = clocks_off(&consensus->clocks, out->id, &out->clock_off_ms);
     out->differs_at = digests_differs_at(&consensus->digests, out->id);
     if (self) {

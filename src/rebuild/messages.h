@@ -42,7 +42,8 @@ enum rebuild_message {
     X(REFUSED_BEHIND, 2, "behind")     /* The sender's own state is too old. */                    \
     X(REFUSED_NOW, 3, "not now")       /* The members of the cluster are changing. */              \
     X(REFUSED_LOST, 4, "lost")         /* The sender has no such session (any more). */            \
-    X(REFUSED_DISPUTED, 5, "disputed") /* No majority confirms the sender's digest. */
+    X(REFUSED_DISPUTED, 5, "disputed") /* No majority confirms the sender's digest. */             \
+    X(REFUSED_DAMAGED, 6, "damaged")   /* Its store is damaged, and another member's is not. */
 
 enum rebuild_refusal {
 #define X(name, number, text) name = (number),

@@ -5,6 +5,7 @@
 
 #include "common/assert.h"
 #include "rebuild/pace.h"
+#include "store/damage.h"
 
 static uint64_t
 outgoing_now_ms(const struct outgoing *outgoing)
@@ -58,6 +59,7 @@ run_making(struct host_work *work)
     struct outgoing *outgoing = work->owner;
     const struct outgoing_options *options = &outgoing->options;
     store_checkpoint_for(options->store, options->directory, &outgoing->point, outgoing->directory);
+    outgoing->has_findings = store_mark_checkpoint(options->store, outgoing->directory);
     outgoing->files_count = files_list(outgoing->directory, &outgoing->files);
     if (outgoing->files_count == UINT32_MAX) {
         qo_fatal(FATAL_STORAGE, "cannot read %s", outgoing->directory);
@@ -98,6 +100,7 @@ checkpoint_removed(struct host_work *work)
     /* Frees the memory of the pieces, because the next receiver may come days later. */
     for (uint32_t i = 0; i < OUTGOING_PIECES; i++) {
         buf_free(&outgoing->pieces[i].message);
+        table_check_free(&outgoing->pieces[i].check);
     }
     continue_outgoing(outgoing);
 }
@@ -161,8 +164,15 @@ static void
 run_reading(struct host_work *work)
 {
     struct outgoing_piece *piece = work->owner;
-    const char *directory = piece->outgoing->directory;
+    const struct outgoing *outgoing = piece->outgoing;
+    const char *directory = outgoing->directory;
     size_t head = piece->message.size;
+    piece->is_damaged = !outgoing->has_findings &&
+                        !store_check_copied_part(outgoing->options.store, &piece->check, directory,
+                                                 piece->file->name, piece->offset, piece->size);
+    if (piece->is_damaged) {
+        return;
+    }
     if (!files_read(directory, piece->file->name, piece->offset, piece->size, &piece->message)) {
         qo_fatal(FATAL_STORAGE, "cannot read %s/%s", directory, piece->file->name);
     }
@@ -175,6 +185,7 @@ piece_work_done(struct host_work *work)
     struct outgoing_piece *piece = work->owner;
     struct outgoing *outgoing = piece->outgoing;
     QO_ASSERT(outgoing->state == OUTGOING_MADE && piece->state == OUTGOING_PIECE_READING);
+    outgoing->released = outgoing->released || piece->is_damaged;
     outgoing->options.piece_read(outgoing->options.owner, piece);
     piece->state = OUTGOING_PIECE_FREE;
     continue_outgoing(outgoing);

@@ -220,10 +220,11 @@ receiver_refused(struct receiver *receiver, uint32_t from, uint64_t session, str
     bool needs_sender = receiver->state == RECEIVER_ASKING || receiver->state == RECEIVER_LISTING ||
                         receiver->state == RECEIVER_FETCHING;
     if (is_current(receiver, from, session) && needs_sender) {
-        bool known = reason >= REFUSED_BUSY && reason <= REFUSED_DISPUTED;
+        bool known = reason >= REFUSED_BUSY && reason <= REFUSED_DAMAGED;
         /* The other refusals are usual after a restart. A sender is also busy while it makes the
          * checkpoint for this receiver's previous request. */
-        if (reason == REFUSED_DISPUTED && from == receiver->preferred) {
+        if ((reason == REFUSED_DISPUTED || reason == REFUSED_DAMAGED) &&
+            from == receiver->preferred) {
             receiver->preferred = 0;
         }
         try_next_sender(receiver, known ? reasons[reason] : "unknown");

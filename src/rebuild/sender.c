@@ -7,6 +7,7 @@
 
 #include "common/assert.h"
 #include "common/log.h"
+#include "store/damage.h"
 
 static void
 send_refusal(const struct sender *sender, uint32_t to, uint64_t session,
@@ -118,6 +119,11 @@ sender_asked(struct sender *sender, uint32_t from, uint64_t session, struct curs
         send_refusal(sender, from, session, REFUSED_DISPUTED);
         return;
     }
+    if (store_damage(sender->outgoing.options.store) != 0 &&
+        consensus_has_intact_source(sender->consensus, from)) {
+        send_refusal(sender, from, session, REFUSED_DAMAGED);
+        return;
+    }
     /* If the receiver asks again before it has read any part of its checkpoint, it gets the same
      * checkpoint. This happens, for example, if making the checkpoint took longer than the receiver
      * waited. */
@@ -148,7 +154,10 @@ begin_piece(const struct sender *sender, uint32_t number, uint64_t offset, struc
 static void
 send_piece(void *owner, struct outgoing_piece *piece)
 {
-    const struct sender *sender = owner;
+    struct sender *sender = owner;
+    if (piece->is_damaged) {
+        buf_free(&sender->listing); /* The receiver's next request is refused. */
+    }
     /* The checkpoint may have been released while the piece was read. */
     if (outgoing_is_ready(&sender->outgoing)) {
         (void)message_send(sender->consensus, sender->to, &piece->message);

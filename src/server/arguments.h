@@ -15,7 +15,7 @@
 #include "consensus/consensus.h"
 #include "process/config.h"
 
-enum { EXIT_USAGE = 2 };
+enum { EXIT_USAGE = 2, EXIT_NEEDS_CONSENT = 4 };
 
 struct arguments {
     struct config config;
@@ -33,7 +33,7 @@ struct arguments {
     bool open, closed, paused;     /* recover, restore; --closed only states the default */
     struct history_choice history; /* restore */
     const char *digest;            /* restore */
-    bool drop_tokens, skip_report; /* restore */
+    bool drop_tokens, skip_report, accepts_damage; /* restore */
     /* The name of the last flag that gave a setting (config.h) other than --data and
      * --memory-bytes, or NULL. Commands that accept no settings use it in their error message. */
     const char *setting;

@@ -326,6 +326,7 @@ run_restore(int count, char **values)
     restore.until = arguments.until;
     restore.memory_bytes = arguments.config.node.memory_bytes;
     restore.drop_tokens = arguments.drop_tokens;
+    restore.accepts_damage = arguments.accepts_damage;
     restore.paused = arguments.paused;
     restore.closed = !arguments.open;
     restore.choice = arguments.history;
@@ -346,6 +347,13 @@ run_restore(int count, char **values)
     replayer_close(restore.replayer);
     if (!is_restored) {
         replace_cancel(&replacement);
+        if (strstr(why, ARCHIVE_DAMAGED_TABLE) != NULL) {
+            (void)fprintf(stderr,
+                          "quorderd: %s\nNothing was restored. To use the damaged backup, add "
+                          "`--accept damage`: the node then exits whenever it reads the damage.\n",
+                          why);
+            return EXIT_NEEDS_CONSENT;
+        }
         exit_with_reason(differs ? FATAL_DIGEST : FATAL_DIRECTORY, why);
     }
     return 0;

@@ -82,7 +82,8 @@ struct store {
     _Atomic uint64_t machine_activity[ACTIVITY_MACHINE_SLOTS];
     _Atomic uint64_t consumer_activity[ACTIVITY_CONSUMER_SLOTS];
     struct left left;
-    _Atomic uint64_t checkpoints; /* Number of checkpoints since the store was opened. */
+    _Atomic uint64_t checkpoints;   /* Number of checkpoints since the store was opened. */
+    _Atomic uint64_t damaged_table; /* See store_damage(). */
     /* When order.forget erased data, and when retention removed data. */
     struct erasures erased, removed;
     struct principals principals;

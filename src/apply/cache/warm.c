@@ -4,6 +4,7 @@
 #include "common/log.h"
 #include "common/thread.h"
 #include "state.h"
+#include "store/damage.h"
 
 static uint64_t
 count_orders(const struct apply *apply)
@@ -36,7 +37,7 @@ apply_warm(struct apply *apply)
     if (apply->orders_read < orders / QO_WARM_SHARE) {
         return false;
     }
-    if (orders <= cache_usual_count(apply->cache)) {
+    if (orders <= cache_usual_count(apply->cache) && store_damage(apply->store) == 0) {
         store_each_order(apply->store, load_order, apply);
         log_line(LOG_INFO, "orders_loaded", "orders=%llu cache_bytes=%llu",
                  (unsigned long long)orders, (unsigned long long)cache_bytes(apply->cache));

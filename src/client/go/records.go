@@ -556,6 +556,8 @@ type Member struct {
 	DiffersAt int64 `json:"differs_at,omitempty"`
 	// True if it leads only while no other voter can; otherwise missing.
 	LeadsLast bool `json:"leads_last,omitempty"`
+	// True if it has found a damaged file in its store; otherwise missing.
+	Damaged bool `json:"damaged,omitempty"`
 }
 
 // Digest is a hash of the results of the log.

@@ -80,6 +80,7 @@ own_flags(const struct fitness *fitness)
     return (uint8_t)((fitness->disk_low ? FITNESS_DISK_LOW : 0) |
                      (fitness->slow ? FITNESS_SLOW : 0) |
                      (fitness->leads_last ? FITNESS_LEADS_LAST : 0) |
+                     (fitness->damaged ? FITNESS_DAMAGED : 0) |
                      (fitness->catches_up ? FITNESS_CATCHES_UP : 0));
 }
 
@@ -209,5 +210,8 @@ fitness_rank(const struct fitness *fitness, uint32_t id)
         return RANK_UNKNOWN;
     }
     int flags = fitness_flags(fitness, id) & ~FITNESS_CATCHES_UP;
+    if ((flags & ~FITNESS_LEADS_LAST) == FITNESS_DAMAGED) {
+        return RANK_DAMAGED;
+    }
     return flags == 0 ? RANK_GOOD : flags == FITNESS_LEADS_LAST ? RANK_LEADS_LAST : RANK_UNFIT;
 }

@@ -1,7 +1,7 @@
 /*
  * fitness: finds members that work, but would be bad leaders: their disk has less free space than a
  * node must keep in reserve, or their writes to the log take ten times as long as the others'.
- * Members also report the setting `leads_last` in this way.
+ * Members also report the setting `leads_last` and a damaged store in this way.
  *
  * How      Each member measures its last appends. Every QO_FITNESS_TELL_MS it compares their median
  *          with the medians that the others have sent, and sends its own result to them. If the
@@ -30,11 +30,18 @@
 /* Results are sent as notes (notes.h) in this format: flags (u8), duration of appends in ms
  * (le64). */
 enum { FITNESS_BYTES = 9 };
-enum { FITNESS_DISK_LOW = 1, FITNESS_SLOW = 2, FITNESS_LEADS_LAST = 4, FITNESS_CATCHES_UP = 8 };
+enum {
+    FITNESS_DISK_LOW = 1,
+    FITNESS_SLOW = 2,
+    FITNESS_LEADS_LAST = 4,
+    FITNESS_CATCHES_UP = 8,
+    FITNESS_DAMAGED = 16, /* Release 0.9.0 ranks a member with an unknown flag as unfit. */
+};
 
 /* Members with a lower rank are better leaders. An unknown member that responds has usually just
- * restarted, so a leader that must transfer prefers it to the later ranks. */
-enum fitness_rank { RANK_GOOD, RANK_UNKNOWN, RANK_LEADS_LAST, RANK_UNFIT };
+ * restarted, so a leader that must transfer prefers it to the later ranks. A damaged member
+ * still accepts writes, which an unfit one may not. */
+enum fitness_rank { RANK_GOOD, RANK_UNKNOWN, RANK_LEADS_LAST, RANK_DAMAGED, RANK_UNFIT };
 
 struct fitness_member {
     uint32_t id; /* 0 if the slot is free. */
@@ -47,7 +54,7 @@ struct fitness_member {
 struct fitness {
     const struct transport *transport;
     uint32_t self;
-    bool disk_low, slow, leads_last;
+    bool disk_low, slow, leads_last, damaged;
     bool catches_up; /* As a leader, this member could not serve yet. Does not affect its rank. */
     uint32_t rounds; /* Comparisons in a row whose result differs from `slow`. */
     uint32_t appends_ms[QO_FITNESS_APPENDS];

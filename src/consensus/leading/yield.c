@@ -1,8 +1,8 @@
-/* A member should not lead if its disk is slow or nearly full, or if it has the setting
- * `leads_last` (fitness.h). If another voter has a better rank, such a member transfers its
- * leadership, and starts elections later than the others. It still starts them, because it may be
- * the only voter that can win, and it does not wait for a voter that has failed. state.h declares
- * the functions. Thread: the loop. */
+/* A member should not lead if its disk is slow or nearly full, if its store is damaged, or if it
+ * has the setting `leads_last` (fitness.h). If another voter has a better rank, such a member
+ * transfers its leadership, and starts elections later than the others. It still starts them,
+ * because it may be the only voter that can win, and it does not wait for a voter that has failed.
+ * state.h declares the functions. Thread: the loop. */
 #include "common/assert.h"
 #include "common/log.h"
 #include "common/thread.h"
@@ -69,7 +69,8 @@ update_fitness(struct consensus *consensus)
     fitness_tick_is_late(&consensus->fitness,
                          consensus->fitness.now_ms != 0 && now_ms > due_ms ? now_ms - due_ms : 0);
     fitness_appending(&consensus->fitness, shim_appending_ms(&consensus->shim));
-    consensus->fitness.catches_up = consensus->shim.abstains || yield_has_backlog(consensus);
+    consensus->fitness.catches_up =
+        consensus->shim.abstains || behind_now(consensus) || yield_has_backlog(consensus);
     fitness_tick(&consensus->fitness, now_ms, ids, configuration->n);
 }
 
@@ -82,14 +83,16 @@ ignore_outcome(void *context, uint32_t leader_id, const char *why)
     (void)why;
 }
 
-/* -- A leader with `leads_last` ---------------------------------------------------------------- */
+/* -- A leader with `leads_last` or a damaged store --------------------------------------------- */
 
 static bool
 can_succeed(const struct consensus *consensus, uint32_t id)
 {
-    return transfer_is_caught_up(&consensus->transfer, id) &&
-           fitness_rank(&consensus->fitness, id) == RANK_GOOD &&
-           (fitness_flags(&consensus->fitness, id) & FITNESS_CATCHES_UP) == 0;
+    const struct fitness *fitness = &consensus->fitness;
+    enum fitness_rank rank = fitness_rank(fitness, id);
+    return transfer_is_caught_up(&consensus->transfer, id) && rank != RANK_UNKNOWN &&
+           rank < fitness_rank(fitness, fitness->self) &&
+           (fitness_flags(fitness, id) & FITNESS_CATCHES_UP) == 0;
 }
 
 /* Each attempt pauses the writes, so failed ones are repeated less and less often. */
@@ -134,7 +137,7 @@ yield_tick(struct consensus *consensus)
     update_stands_last(consensus);
     if (!consensus_should_yield(consensus) || !consensus_is_ready(consensus)) {
         yield->successor = 0;
-    } else if (fitness_rank(fitness, fitness->self) == RANK_LEADS_LAST) {
+    } else if (fitness_rank(fitness, fitness->self) != RANK_UNFIT) {
         yield_to_successor(consensus, now_ms);
     } else if (now_ms >= yield->next_ms &&
                consensus_transfer(consensus, 0, ignore_outcome, NULL) == QO_OK) {
@@ -154,7 +157,32 @@ consensus_should_yield(const struct consensus *consensus)
 {
     enum fitness_rank own = fitness_rank(&consensus->fitness, consensus->fitness.self);
     return (own > RANK_GOOD && has_other_voter(consensus, RANK_GOOD)) ||
-           (own > RANK_LEADS_LAST && has_other_voter(consensus, RANK_LEADS_LAST));
+           (own > RANK_LEADS_LAST && has_other_voter(consensus, RANK_LEADS_LAST)) ||
+           (own > RANK_DAMAGED && has_other_voter(consensus, RANK_DAMAGED));
+}
+
+bool
+consensus_has_intact_source(const struct consensus *consensus, uint32_t except)
+{
+    const struct raft_configuration *configuration = &consensus->raft.configuration;
+    const struct fitness *fitness = &consensus->fitness;
+    for (unsigned i = 0; !consensus->without_log && i < configuration->n; i++) {
+        uint32_t id = (uint32_t)configuration->servers[i].id;
+        if (id != except && id != fitness->self && configuration->servers[i].role != RAFT_SPARE &&
+            fitness_rank(fitness, id) != RANK_UNKNOWN && !fitness_is_gone(fitness, id) &&
+            (fitness_flags(fitness, id) & (FITNESS_DAMAGED | FITNESS_CATCHES_UP)) == 0 &&
+            digests_differs_at(&consensus->digests, id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void
+consensus_set_damaged(struct consensus *consensus, bool damaged)
+{
+    QO_PRE(thread_is(THREAD_LOOP));
+    consensus->fitness.damaged = damaged;
 }
 
 void

@@ -15,6 +15,7 @@
 #include "requests/metrics.h"
 #include "requests/reading.h"
 #include "sessions/session.h"
+#include "store/damage.h"
 #include "wire/response.h"
 #include "wire/writer.h"
 
@@ -55,6 +56,19 @@ check_backups(const struct backups *backups)
     bool ready = outgoing_is_ready(&backups->outgoing);
     QO_ASSERT(QO_IMPLIES(ready, backups->begin == NULL)); /* backup.begin was answered. */
     QO_ASSERT(QO_IMPLIES(ready, backups->outgoing.point.entry_index >= backups->least));
+}
+
+/* The code is that of an expired backup, for which every release of the tool tries another node. */
+static void
+refuse_for_damage(struct node *node, struct request *request)
+{
+    const struct wire_failure failure = {
+        .error = QO_NOT_FOUND,
+        .what = bytes_text("intact_store"),
+        .message = bytes_text("The store of this node is damaged: start a new backup, from an "
+                              "intact member if there is one."),
+    };
+    request_refuse(node, request, &failure);
 }
 
 /* -- backup.begin ------------------------------------------------------------------------------ */
@@ -126,6 +140,11 @@ begin_backup(struct node *node, struct request *request, const struct wire_reque
         return;
     }
     bool taken = is_backup_in_progress(backups), same = taken && backups->number == wire->backup;
+    if (!same && store_damage(node->store) != 0 &&
+        consensus_has_intact_source(node->consensus, 0)) {
+        refuse_for_damage(node, request);
+        return;
+    }
     if (taken && !same && session_exists(backups->node, backups->session)) {
         const struct wire_failure failure = {
             .error = QO_OVERLOADED,
@@ -159,6 +178,10 @@ answer_backup_read(void *owner, struct outgoing_piece *piece)
     const struct backups *backups = owner;
     struct request *request = piece->request;
     QO_PRE(request != NULL);
+    if (piece->is_damaged) {
+        refuse_for_damage(backups->node, request);
+        return;
+    }
     request_answer(backups->node, request, buf_bytes(&piece->message));
     request_release(backups->node, request);
 }
@@ -174,7 +197,11 @@ has_checkpoint(struct backups *backups, struct request *request, const struct wi
         .message = bytes_text("This backup has expired: start a new one."),
     };
     if (!outgoing_is_ready(&backups->outgoing) || backups->number != wire->backup) {
-        request_refuse(backups->node, request, &failure);
+        if (store_damage(backups->node->store) != 0) {
+            refuse_for_damage(backups->node, request);
+        } else {
+            request_refuse(backups->node, request, &failure);
+        }
         return false;
     }
     outgoing_touch(&backups->outgoing);

@@ -55,7 +55,7 @@ end_file(void *context)
 }
 
 bool
-extract_archive(const char *archive, const char *database, char *why_out)
+extract_archive(const char *archive, const char *database, bool accepts_damage, char *why_out)
 {
     struct extraction extraction = {.database = database};
     const struct archive_sink sink = {
@@ -72,6 +72,10 @@ extract_archive(const char *archive, const char *database, char *why_out)
     progress_end(&extraction.progress);
     if (is_read) {
         manifest_free(&manifest);
+    } else if (accepts_damage && strstr(why_out, ARCHIVE_DAMAGED_TABLE) != NULL) {
+        (void)fprintf(stderr, "quorderd: warning: %s.\n", why_out);
+        why_out[0] = '\0';
+        return true;
     }
     return is_read;
 }

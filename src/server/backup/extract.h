@@ -4,7 +4,8 @@
 
 #include <stdbool.h>
 
-/* On failure, returns false and writes the reason to `why_out` (ARCHIVE_WHY_MAX bytes). */
-bool extract_archive(const char *archive, const char *database, char *why_out);
+/* On failure, returns false and writes the reason to `why_out` (ARCHIVE_WHY_MAX bytes). With
+ * `accepts_damage`, a table that was already damaged on the node causes only a warning. */
+bool extract_archive(const char *archive, const char *database, bool accepts_damage, char *why_out);
 
 #endif

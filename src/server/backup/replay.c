@@ -182,14 +182,15 @@ clear_copy(const struct replay_job *job, char path_out[PATH_BYTES])
     (void)tree_remove(path_out);
 }
 
-/* Returns NULL if the backup is damaged. */
+/* Returns NULL if the archive is damaged. A damaged table is accepted, because the replay keeps no
+ * files, and fails if it reads the damage. */
 static struct store *
 load_full_backup(struct replay *replay, const char *archive)
 {
     char directory[PATH_BYTES], database[PATH_BYTES + sizeof STORE_DATABASE];
     clear_copy(replay->job, directory);
     (void)snprintf(database, sizeof database, "%s/" STORE_DATABASE, directory);
-    return extract_archive(archive, database, replay->why)
+    return extract_archive(archive, database, true, replay->why)
                ? open_scratch_store(replay->job, directory)
                : NULL;
 }

@@ -484,7 +484,8 @@ restore_into(struct restore *restore)
     int size =
         snprintf(restore->database, sizeof restore->database, "%s/" STORE_DATABASE, restore->store);
     QO_ASSERT(size > 0 && (size_t)size < sizeof restore->database);
-    bool restored = extract_archive(restore->archive, restore->database, restore->why) &&
+    bool restored = extract_archive(restore->archive, restore->database,
+                                    restore->options->accepts_damage, restore->why) &&
                     restore_state(restore);
     if (restore->is_probe) {
         consensus_cancel_restore(directory);

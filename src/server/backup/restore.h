@@ -13,6 +13,7 @@ struct restore_options {
     struct restore_until until;
     struct history_choice choice;
     bool drop_tokens;          /* Removes the tokens of all principals. */
+    bool accepts_damage;       /* Also uses a full backup with a damaged table. */
     bool paused;               /* Pauses all timeouts. */
     bool closed;               /* See store/closure.h. */
     struct replayer *replayer; /* Finds the later changes; may be NULL. */

@@ -15,6 +15,7 @@
 #include "requests/wait.h"
 #include "retention/clean_delay.h"
 #include "store/clean.h"
+#include "store/damage.h"
 #include "wire/response.h"
 #include "wire/writer.h"
 
@@ -482,7 +483,9 @@ cleans_tick(struct node *node, int64_t now_us)
 {
     struct cleans *cleans = node->cleans;
     bool wanted = review_goals(cleans, now_us);
-    if (cleans->step == STEP_IDLE && (wanted || store_needs_repair(node->store) || is_due(node))) {
+    bool may_start = store_damage(node->store) == 0;
+    if (cleans->step == STEP_IDLE &&
+        (wanted || (may_start && (store_needs_repair(node->store) || is_due(node))))) {
         cleans->run++;
         cleans->step = STEP_STORE;
     }

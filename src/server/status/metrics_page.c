@@ -15,12 +15,14 @@
 #include "health.h"
 #include "machine/machine.h"
 #include "orders/ages.h"
+#include "process/scrubber.h"
 #include "queues/queue.h"
 #include "requests/metrics.h"
 #include "resources/sums.h"
 #include "retention/cleans.h"
 #include "sessions/certificate.h"
 #include "sessions/session.h"
+#include "store/damage.h"
 #include "store/room.h"
 
 /* Data that is collected once for all metrics. */
@@ -320,6 +322,17 @@ sample_proven_backup(const struct metrics_sources *r)
     }
 }
 
+static void
+sample_damage(const struct metrics_sources *r)
+{
+    uint64_t table = store_damage(r->node->store);
+    if (table != 0) {
+        buf_format(r->out, "quorder_%s{file=\"" STORE_TABLE_FORMAT "\"} 1\n", r->name, table);
+    } else {
+        sample_integer(r, 0);
+    }
+}
+
 static uint32_t
 count_differences(const struct consensus_status *status)
 {
@@ -549,6 +562,10 @@ sample_certificate_expiry(const struct metrics_sources *r)
     X("disk_slow", "gauge",                                                                        \
       "1 while this node's log appends take ten times as long as those of the other members.",     \
       sample_integer(r, r->log.disk_slow))                                                         \
+    X("store_damaged", "gauge",                                                                    \
+      "1 while a file of this node's store is damaged; `file` names one.", sample_damage(r))       \
+    X("scrub_age_seconds", "gauge", "Time since the scrub last finished reading the whole store.", \
+      sample_seconds(r, scrubber_age_us()))                                                        \
     X("memory_bytes", "gauge", "Resident memory of the process.", sample_integer(r, r->memory))    \
     X("start_time_seconds", "gauge", "Start of the process, in Unix time.",                        \
       sample_seconds(r, n->metrics->started_at_us))                                                \

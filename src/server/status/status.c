@@ -115,6 +115,7 @@ describe_member(struct node *node, const struct consensus_status *status,
         .differs_at = (int64_t)member->differs_at,
         .differs = member->differs_at != 0,
         .leads_last = member->leads_last,
+        .damaged = member->damaged,
     };
     if (member->id == node->identity->node_id) {
         described.applied_index = (struct wire_known){true, engine_applied_index(node->engine)};

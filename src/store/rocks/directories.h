@@ -13,8 +13,8 @@
 
 /* Makes the directory if it does not exist. */
 void directory_make(const char *path);
-/* Calls `each` with all names in a directory, in any order. `each` must not change the directory.
- */
+/* Calls `each` with all names in a directory, in any order. The only change that `each` may make to
+ * the directory is to remove that file. */
 void directory_names(const char *path, void (*each)(void *context, const char *name),
                      void *context);
 /* Removes a directory and its files, if it exists. It must not contain directories. */

@@ -1,20 +1,9 @@
 /* See rocks_private.h: table files that RocksDB has replaced but not deleted yet. Thread: any. */
 #include "rocks_private.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "common/assert.h"
 #include "directories.h"
-
-/* Returns the number of a table file, such as 000012.sst, or 0 for any other name. */
-static uint64_t
-table_number(const char *name)
-{
-    char *end;
-    uint64_t number = strtoull(name[0] == '/' ? name + 1 : name, &end, 10);
-    return strcmp(end, ".sst") == 0 ? number : 0;
-}
+#include "store/table_check.h"
 
 static void
 keep_highest(void *context, const char *name)

@@ -17,6 +17,7 @@
 #include "media/media.h"
 #include "member.h"
 #include "rocks/directories.h"
+#include "store/damage.h"
 #include "store/files.h"
 
 enum { PATH_SIZE = 96, ROWS_OF_FILE = 128 };
@@ -180,6 +181,30 @@ media_files_any(const char *directory)
         any = lies_in(files[i].path, directory);
     }
     return any;
+}
+
+/* -- store/damage.h: the simulated files are not tables ---------------------------------------- */
+
+uint64_t
+store_damage(const struct store *store)
+{
+    (void)store;
+    return 0;
+}
+
+bool
+store_mark_checkpoint(struct store *store, const char *checkpoint)
+{
+    (void)store, (void)checkpoint;
+    return false;
+}
+
+bool
+store_check_copied_part(struct store *store, struct table_check *check, const char *checkpoint,
+                        const char *name, uint64_t offset, uint64_t size)
+{
+    (void)store, (void)check, (void)checkpoint, (void)name, (void)offset, (void)size;
+    return true;
 }
 
 /* -- store/files.h ----------------------------------------------------------------------------- */

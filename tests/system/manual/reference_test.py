@@ -28,6 +28,8 @@ RARE_KEYS.add("Event.shortened")
 # These need a setting or a tool: see leads_last_test.py and versions_test.py in tests/system/members.
 RARE_KEYS |= {"member.leads_last", "ClientConnection.version", "Status.older_tools", "tool.name",
               "tool.version", "tool.address"}
+# This key needs a flipped bit: see tests/system/storage/damage_test.py.
+RARE_KEYS.add("member.damaged")
 # This key needs a backlog: see tests/system/orders/lag_test.py.
 RARE_KEYS.add("Consumer.lag_incomplete")
 # These need an expired event: see tests/system/orders/keep_waits_test.py.

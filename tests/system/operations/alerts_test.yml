@@ -25,6 +25,8 @@ tests:
       - {series: 'quorder_request_duration_seconds_bucket{job="quorder", method="order.transition", le="+Inf"}', values: '0+3000x60'}
       - {series: 'quorder_disk_low{job="quorder", instance="a"}', values: '0x60'}
       - {series: 'quorder_compaction_waits{job="quorder", instance="a"}', values: '0x60'}
+      - {series: 'quorder_store_damaged{job="quorder", instance="a"}', values: '0x60'}
+      - {series: 'quorder_scrub_age_seconds{job="quorder", instance="a"}', values: '600000x60'}
       - {series: 'quorder_disk_free_bytes{job="quorder", instance="a"}', values: '50x60'}
       - {series: 'quorder_disk_size_bytes{job="quorder", instance="a"}', values: '100x60'}
       - {series: 'quorder_member_lag_entries{job="quorder", member="2"}', values: '300x60'}
@@ -62,6 +64,8 @@ tests:
       - {series: 'quorder_request_duration_seconds_bucket{job="quorder", method="order.transition", le="+Inf"}', values: '0+100x60'}
       - {series: 'quorder_disk_low{job="quorder", instance="a"}', values: '1x60'}
       - {series: 'quorder_compaction_waits{job="quorder", instance="a"}', values: '1x60'}
+      - {series: 'quorder_store_damaged{job="quorder", instance="a", file="000012.sst"}', values: '1x60'}
+      - {series: 'quorder_scrub_age_seconds{job="quorder", instance="a"}', values: '610000x60'}
       - {series: 'quorder_disk_free_bytes{job="quorder", instance="a"}', values: '4x60'}
       - {series: 'quorder_disk_size_bytes{job="quorder", instance="a"}', values: '100x60'}
       - {series: 'quorder_member_lag_entries{job="quorder", member="2"}', values: '20000x60'}
@@ -96,8 +100,10 @@ tests:
           - {labels: '{alertname="QuorderMemberNeedsState"}', value: 1}
           - {labels: '{alertname="QuorderNodeDown"}', value: 1}
           - {labels: '{alertname="QuorderOverdue"}', value: 1}
+          - {labels: '{alertname="QuorderScrubLate"}', value: 1}
           - {labels: '{alertname="QuorderSlow"}', value: 1}
           - {labels: '{alertname="QuorderStatesDiffer"}', value: 1}
+          - {labels: '{alertname="QuorderStoreDamaged"}', value: 1}
           - {labels: '{alertname="QuorderTimeAhead"}', value: 1}
           - {labels: '{alertname="QuorderTimersLate"}', value: 1}
           - {labels: '{alertname="QuorderUnclean"}', value: 1}

@@ -167,6 +167,15 @@ class Runbooks(Hosts):
         self.follow("slow-disk.md")
         self.assertTrue((self.host(2) / "disk" / "node").exists())
 
+    def test_damaged_store(self):
+        """An empty file next to a table is a finding (src/store/include/store/damage.h)."""
+        self.run_on(2, "systemctl stop quorderd; cd /var/lib/quorder/node/store/db; "
+                       "for table in *.sst; do touch $table.damaged; done; systemctl start quorderd")
+        harness.eventually(lambda: "member 2 has a damaged" in self.anywhere("quorderctl member list")[1],
+                           what="the finding")
+        self.follow("damaged-store.md")
+        self.assertTrue(self.is_healthy())
+
     def test_pause_timeouts(self):
         _, status, resumed = self.follow("pause-timeouts.md")
         self.assertIn("but all timeouts are paused", status)

@@ -17,7 +17,7 @@
 static const struct {
     const char *name;
     size_t size;
-} files[] = {{"store/CURRENT", 16}, {"store/empty", 0}, {"store/000012.sst", 1024}};
+} files[] = {{"store/CURRENT", 16}, {"store/empty", 0}, {"store/000012.log", 1024}};
 enum { FILES = sizeof files / sizeof files[0] };
 
 static char path[] = "/tmp/quorder-archive-XXXXXX";

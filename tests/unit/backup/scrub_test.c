@@ -57,20 +57,26 @@ tear_down(void **state)
 }
 
 static void
-add_full(const char *name, uint64_t index, int day)
+add_full_with(const char *name, uint64_t index, int day, const char *file)
 {
     struct manifest manifest = {
         .cluster_id = "c", .epoch = (uint32_t)scrub.epoch, .index = index, .at = day * DAY_US};
     struct archive archive;
     int fd = openat(directory_fd, name, O_WRONLY | O_CREAT, 0600);
     archive_begin(&archive, fd, &manifest);
-    assert_true(archive_add(&archive, "store/a", 4) && archive_put(&archive, bytes_text("data")) &&
+    assert_true(archive_add(&archive, file, 4) && archive_put(&archive, bytes_text("data")) &&
                 archive_end(&archive));
     const struct timespec times[] = {{.tv_sec = EPOCH_OF_DAY(day)}, {.tv_sec = EPOCH_OF_DAY(day)}};
     assert_int_equal(futimens(fd, times), 0);
     (void)close(fd);
     manifest_free(&manifest);
     scrub.first = index + 1;
+}
+
+static void
+add_full(const char *name, uint64_t index, int day)
+{
+    add_full_with(name, index, day, "store/a");
 }
 
 static void
@@ -166,6 +172,28 @@ a_damaged_full_backup_is_not_counted_and_expires(void **state)
     assert_true(exists("a.tar") && exists("b.tar.damaged") && !exists(SEALED "b.tar"));
     run_on(17);
     assert_true(exists("a.tar") && !exists("b.tar.damaged"));
+}
+
+static void
+damaged_tables_supersede_nothing_and_do_not_pile_up(void **state)
+{
+    (void)state;
+    add_two_days();
+    add_full_with("c.tar", 30, 3, "store/000001.sst");
+    add_log(31, 40);
+    run_on(100);
+    assert_true(exists("b.tar") && exists("c.86400.21-30.log") && !exists("a.tar"));
+    assert_true(scrub.result.is_restorable && !scrub.result.has_damaged);
+    assert_int_equal(scrub.result.state_index, 30); /* The next one is due after a period. */
+    scrub.epoch = EPOCH_OF_DAY(101);
+    add_full_with("d.tar", 40, 101, "store/000001.sst");
+    scrub.has_replacement = true;
+    run_on(200);
+    assert_true(scrub.result.is_restorable && exists("b.tar") && exists("d.tar"));
+    assert_false(exists("c.tar"));
+    add_full("e.tar", 50, 102);
+    run_on(200);
+    assert_false(exists("b.tar") || exists("d.tar"));
 }
 
 static void
@@ -266,6 +294,8 @@ main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(pruning_does_not_trust_an_earlier_check, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_damaged_full_backup_is_not_counted_and_expires, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(damaged_tables_supersede_nothing_and_do_not_pile_up, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(an_ended_epoch_stays_for_the_period, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_link_outlives_its_deleted_original_for_the_period, set_up,

@@ -192,6 +192,18 @@ leads_last_ranks_between_good_and_unfit(void **state)
     }
 }
 
+static void
+a_damaged_member_ranks_before_one_that_rejects_writes(void **state)
+{
+    (void)state;
+    members[1].damaged = members[2].damaged = members[3].damaged = true;
+    members[2].leads_last = members[3].disk_low = true;
+    run_rounds(2, 1, 1);
+    assert_int_equal(fitness_rank(&members[3], 1), RANK_DAMAGED);
+    assert_int_equal(fitness_rank(&members[1], 2), RANK_DAMAGED);
+    assert_int_equal(fitness_rank(&members[1], 3), RANK_UNFIT);
+}
+
 int
 main(void)
 {
@@ -205,6 +217,7 @@ main(void)
         cmocka_unit_test_setup(does_not_blame_the_disk_for_a_busy_loop, begin),
         cmocka_unit_test_setup(distrusts_members_without_recent_notes, begin),
         cmocka_unit_test_setup(leads_last_ranks_between_good_and_unfit, begin),
+        cmocka_unit_test_setup(a_damaged_member_ranks_before_one_that_rejects_writes, begin),
     };
     return cmocka_run_group_tests_name("consensus/fitness", tests, NULL, NULL);
 }

@@ -19,6 +19,7 @@ endif()
 qo_unit_test(store/formats LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
 target_include_directories(store_formats_test PRIVATE "${PROJECT_SOURCE_DIR}/src"
     "${PROJECT_SOURCE_DIR}/src/backup/include")
+qo_unit_test(store/table_check LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
 qo_unit_test(store/fetchers LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
 qo_unit_test(store/tiers LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
 target_link_options(store_tiers_test PRIVATE -Wl,--wrap=rocks_options_of)

@@ -77,6 +77,7 @@ print_row(FILE *out, json_t *object)
 struct target {
     char path[PATH_SIZE], part[PATH_SIZE + 8];
     int fd;
+    bool is_damaged;
 };
 
 static bool
@@ -184,6 +185,15 @@ warn_of_other_cluster(const char *directory, const char *cluster_id)
     series_close(&series);
 }
 
+/* A damaged backup must not replace an intact one, nor pass for one. */
+static bool
+add_damaged_suffix(struct target *target)
+{
+    size_t size = strlen(target->path), room = sizeof target->path - size;
+    errno = ENAMETOOLONG;
+    return (size_t)snprintf(target->path + size, room, ".damaged") < room;
+}
+
 /* Gives the complete file its final name. Makes its content and its name durable. */
 static bool
 finish_target(struct target *target, const struct backup_fetch *fetch)
@@ -196,7 +206,9 @@ finish_target(struct target *target, const struct backup_fetch *fetch)
     if (is_directory(target->path)) {
         warn_of_other_cluster(target->path, manifest->cluster_id);
     }
-    bool has_name = !is_directory(target->path) || make_name(target, manifest);
+    target->is_damaged = backup_fetch_report_damage(fetch);
+    bool has_name = is_directory(target->path) ? make_name(target, manifest)
+                                               : !target->is_damaged || add_damaged_suffix(target);
     return (has_name && fsync(target->fd) == 0 && rename(target->part, target->path) == 0 &&
             sync_parent(target->path)) ||
            report_write_error(target->path);
@@ -304,6 +316,7 @@ create_file(struct ctl *ctl, const char *path)
                     "like the other backups. To keep it, copy it elsewhere.\n",
                     path);
         }
+        status = target.is_damaged ? EXIT_DAMAGED : EXIT_OK;
     } else {
         (void)unlink(target.part);
     }
@@ -334,6 +347,7 @@ run_backup_create(struct ctl *ctl)
         json_t *object = make_row(path, &fetch.manifest, fetch.size);
         print_row(stderr, object);
         json_decref(object);
+        status = backup_fetch_report_damage(&fetch) ? EXIT_DAMAGED : EXIT_OK;
     }
     backup_fetch_free(&fetch);
     return status;

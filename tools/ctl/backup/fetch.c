@@ -2,6 +2,7 @@
 #include "backup/fetch.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <semaphore.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,6 +18,7 @@
 #include "common/entropy.h"
 #include "common/hash.h"
 #include "common/limits.h"
+#include "store/damage.h"
 #include "tools/results.h"
 #include "wire/reader.h"
 
@@ -26,6 +28,10 @@ enum {
     NODE_MS_MIN = 1000,
     SILENT_MS = 3000, /* After this long without an answer, the user is notified. */
     ATTEMPTS = 3,
+    /* Each member interrupts at most one backup for new damage, and then reports it to the others.
+     */
+    DAMAGE_RETRIES_MAX = QO_MEMBERS_MAX,
+    DAMAGE_BACKOFF_MS = 2 * QO_FITNESS_TELL_MS,
     AHEAD_MAX = QO_REBUILD_PIECES, /* Pieces that a node reads at a time. */
     AHEAD_MS = 2000, /* Short, because it delays the report of a node that has stopped. */
 };
@@ -88,12 +94,34 @@ call_node(struct ctl *ctl, struct qo_request *request)
     }
 }
 
+static bool
+plan_attempt_after_damage(struct backup_fetch *fetch)
+{
+    uint32_t retries_max = fetch->ctl->node != NULL ? 1 : DAMAGE_RETRIES_MAX;
+    fetch->must_repeat = fetch->is_file && fetch->damage_retries++ < retries_max;
+    if (fetch->must_repeat) {
+        fprintf(stderr, "quorderctl: the store of %s is damaged; starting again.\n", fetch->node);
+        (void)poll(NULL, 0, DAMAGE_BACKOFF_MS);
+    }
+    return fetch->must_repeat;
+}
+
+static bool
+is_damage(const struct qo_result *result)
+{
+    const char *what = qo_result_failure(result)->what;
+    return what != NULL && strcmp(what, "intact_store") == 0;
+}
+
 /* Handles a failed request to the node that sends the backup. Returns whether to start the backup
  * again. That requires a remaining attempt and one of two causes: the node has restarted, or it
  * does not answer and was not chosen with --node. */
 static bool
 plan_new_attempt(struct backup_fetch *fetch, const struct qo_result *result)
 {
+    if (is_damage(result)) {
+        return plan_attempt_after_damage(fetch);
+    }
     enum qo_code code = qo_result_code(result);
     bool is_silent = fetch->ctl->node == NULL && qo_result_outcome(result) == QO_OUTCOME_FAILED;
     fetch->must_repeat = fetch->attempts_left > 0 && (code == QO_CODE_NOT_FOUND || is_silent);
@@ -102,6 +130,7 @@ plan_new_attempt(struct backup_fetch *fetch, const struct qo_result *result)
                 "quorderctl: %s has stopped sending the backup (%s); starting again, attempt %u of "
                 "%d.\n",
                 fetch->node, qo_code_name(code), ATTEMPTS + 1 - fetch->attempts_left, ATTEMPTS);
+        fetch->attempts_left--;
     }
     return fetch->must_repeat;
 }
@@ -110,6 +139,10 @@ plan_new_attempt(struct backup_fetch *fetch, const struct qo_result *result)
 static int
 report_fetch_failure(struct backup_fetch *fetch, const char *node, const struct qo_result *result)
 {
+    if (is_damage(result)) {
+        fprintf(stderr, "quorderctl: %s: %s\n", node, qo_result_failure(result)->message);
+        return EXIT_ERROR;
+    }
     bool may_be_down = node != NULL && qo_result_outcome(result) == QO_OUTCOME_FAILED;
     int status = may_be_down ? ctl_check_node(fetch->ctl) : EXIT_OK;
     status = status == EXIT_OK ? ctl_check_result(fetch->ctl, result) : status;
@@ -162,12 +195,12 @@ make_backup_request(const struct backup_fetch *fetch, const char *method)
 
 /* Rates a member as the source of the backup: higher is better, and 0 means unusable. A follower is
  * best, because the leader has more work. But the leader is better than the node that has failed in
- * the previous attempt. A member whose `state` (leader, follower, ...) is unknown is the last
- * choice. A member that the leader cannot reach is excluded: it may still answer, but never gets
- * entries that the backup must contain. */
+ * the previous attempt. A member whose `state` (leader, follower, ...) is unknown comes
+ * later, and a damaged one last. A member that the leader cannot reach is excluded: it may still
+ * answer, but never gets entries that the backup must contain. */
 static int
 rank_member(const struct backup_fetch *fetch, const struct qo_status *status,
-            const struct qo_member *member)
+            const struct qo_member *member, bool is_damaged)
 {
     const char *state = member->state != NULL ? member->state : "";
     if (strcmp(state, "unreachable") == 0 || strcmp(state, "needs_rebuild") == 0 ||
@@ -175,18 +208,24 @@ rank_member(const struct backup_fetch *fetch, const struct qo_status *status,
         return 0;
     }
     return 1 + (strcmp(member->address, status->leader) != 0 ? 1 : 0) +
-           (strcmp(member->address, fetch->node) != 0 ? 2 : 0) + (state[0] != '\0' ? 4 : 0);
+           (strcmp(member->address, fetch->node) != 0 ? 2 : 0) + (state[0] != '\0' ? 4 : 0) +
+           (is_damaged ? 0 : 8);
 }
 
 /* Chooses the node that sends the backup. */
 static void
-choose_node(struct backup_fetch *fetch, const struct qo_status *status, const char *answered)
+choose_node(struct backup_fetch *fetch, const struct qo_result *result)
 {
-    const char *chosen = fetch->ctl->node != NULL ? fetch->ctl->node : answered;
+    const struct qo_status *status = qo_result_status(result);
+    json_t *members = json_of_key(result, "members");
+    const char *chosen = fetch->ctl->node != NULL ? fetch->ctl->node : qo_result_node(result);
     int best_rank = 0;
     for (size_t i = 0; i < status->members_count && fetch->ctl->node == NULL; i++) {
         const char *address = status->members[i].address;
-        int rank = status->leader != NULL ? rank_member(fetch, status, &status->members[i]) : 0;
+        bool is_damaged = json_is_true(json_object_get(json_array_get(members, i), "damaged"));
+        int rank = status->leader != NULL
+                       ? rank_member(fetch, status, &status->members[i], is_damaged)
+                       : 0;
         if (rank > best_rank && endpoints_probe(address, PROBE_TIMEOUT_MS) == 0 &&
             ctl_node_answers(fetch->ctl, address)) {
             chosen = address;
@@ -194,6 +233,7 @@ choose_node(struct backup_fetch *fetch, const struct qo_status *status, const ch
         }
     }
     (void)snprintf(fetch->node, sizeof fetch->node, "%s", chosen);
+    json_decref(members);
 }
 
 /* Reads the status of the cluster. Asks the node that --node names. Without --node, asks the node
@@ -232,7 +272,7 @@ read_cluster(struct backup_fetch *fetch, const char *connected)
     }
     struct qo_value closure;
     fetch->is_closed = qo_result_value(result, "closed", &closure);
-    choose_node(fetch, answer, qo_result_node(result));
+    choose_node(fetch, result);
     qo_result_free(result);
     return EXIT_OK;
 }
@@ -510,6 +550,25 @@ backup_fetch_is_accepted(const struct backup_fetch *fetch)
     return false;
 }
 
+bool
+backup_fetch_report_damage(const struct backup_fetch *fetch)
+{
+    uint32_t count;
+    bool is_damaged = false;
+    const struct manifest_file *files = manifest_files(&fetch->manifest, &count);
+    for (uint32_t i = 0; i < count; i++) {
+        if (strstr(files[i].name, STORE_FINDING_SUFFIX) != NULL) {
+            fprintf(stderr,
+                    "quorderctl: the backup is complete, but %.*s.sst is damaged on %s, and no "
+                    "intact member is available: keep the earlier backups, and follow "
+                    "docs/operate/runbooks/damaged-store.md.\n",
+                    (int)strcspn(files[i].name, "."), files[i].name, fetch->node);
+            is_damaged = true;
+        }
+    }
+    return is_damaged;
+}
+
 void
 backup_fetch_end(struct backup_fetch *fetch)
 {
@@ -553,11 +612,10 @@ backup_fetch(struct backup_fetch *fetch, struct ctl *ctl, int fd)
 int
 backup_fetch_to_file(struct backup_fetch *fetch, struct ctl *ctl, int fd, const char *directory)
 {
-    *fetch =
-        (struct backup_fetch){.ctl = ctl, .directory = directory, .attempts_left = ATTEMPTS - 1};
+    *fetch = (struct backup_fetch){
+        .ctl = ctl, .directory = directory, .is_file = true, .attempts_left = ATTEMPTS - 1};
     int status = fetch_once(fetch, fd);
     while (fetch->must_repeat) {
-        fetch->attempts_left--;
         backup_fetch_free(fetch);
         fetch->manifest = (struct manifest){0};
         if (ftruncate(fd, 0) != 0 || lseek(fd, 0, SEEK_SET) != 0) {

@@ -16,6 +16,8 @@ struct backup_fetch {
     char node[ENDPOINT_SIZE]; /* The node that sends the state. */
     int64_t number;           /* The number by which that node identifies the backup. */
     uint32_t attempts_left;   /* Retries that remain in case the node stops responding. */
+    uint32_t damage_retries;  /* Retries so far because a node's store was damaged. */
+    bool is_file;             /* The output can be emptied for a retry. */
     bool is_last_file;        /* The last file of the state has been requested. */
     bool must_repeat;         /* The node has stopped responding: start the next attempt. */
     const char *directory;    /* The directory that must accept the cluster, or NULL. */
@@ -38,6 +40,8 @@ int backup_fetch_to_file(struct backup_fetch *fetch, struct ctl *ctl, int fd,
  * why.
  */
 bool backup_fetch_is_accepted(const struct backup_fetch *fetch);
+/* Prints the tables that the node has marked as damaged, and returns whether there are any. */
+bool backup_fetch_report_damage(const struct backup_fetch *fetch);
 /* Lets the node count the backup as a success, and delete its checkpoint. Call it once the backup
  * is stored. Without this call, the node deletes the checkpoint after a minute. */
 void backup_fetch_end(struct backup_fetch *fetch);

@@ -144,7 +144,8 @@ reap_creator(struct keep *keep)
     if (keep->creator == 0 || waitpid(keep->creator, &status, WNOHANG) != keep->creator) {
         return false;
     }
-    bool is_created = WIFEXITED(status) && WEXITSTATUS(status) == EXIT_OK;
+    bool is_created = WIFEXITED(status) &&
+                      (WEXITSTATUS(status) == EXIT_OK || WEXITSTATUS(status) == EXIT_DAMAGED);
     keep->creator = 0;
     keep->next_us = is_created ? 0 : clock_monotonic_us() + RETRY_US;
     keep->next_periodic_us = clock_monotonic_us() + PERIODIC_PAUSE_US;

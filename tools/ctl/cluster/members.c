@@ -168,6 +168,10 @@ members_print_notes(json_t *members)
             printf("member %lld leads only if no other voter can (leads_last)\n",
                    json_integer_at(member, "id"));
         }
+        if (json_is_true(json_object_get(member, "damaged"))) {
+            printf("member %lld has a damaged store: see docs/operate/runbooks/damaged-store.md\n",
+                   json_integer_at(member, "id"));
+        }
         buf_free(&text);
     }
 }
@@ -193,6 +197,9 @@ select_keys(json_t *members)
         }
         if (json_is_true(json_object_get(member, "leads_last"))) {
             json_set(row, "leads_last", json_true());
+        }
+        if (json_is_true(json_object_get(member, "damaged"))) {
+            json_set(row, "damaged", json_true());
         }
         json_add(rows, row);
     }

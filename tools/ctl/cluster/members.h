@@ -29,7 +29,7 @@ const char *members_locate(struct ctl *ctl, const char *address, uint32_t timeou
  * Returns false if the member is not fetching a snapshot from another member. */
 bool members_describe_fetch(json_t *member, struct buf *out);
 
-/* Prints a line for each member that is fetching a snapshot, or has `leads_last`. */
+/* Prints a line for each member that is fetching a snapshot, has `leads_last`, or is damaged. */
 void members_print_notes(json_t *members);
 
 #endif

@@ -9,6 +9,9 @@
  * is detected. In particular, headers and padding have only one valid form (tar.h), and no data may
  * follow the end of the archive.
  *
+ * Those checksums cannot show damage that a table already had on the node's disk. So the tables'
+ * own checksums are compared too (store/table_check.h).
+ *
  * Thread: any; blocks on the disk.
  */
 #ifndef BACKUP_ARCHIVE_H
@@ -63,6 +66,8 @@ enum archive_pass {
 };
 
 #define ARCHIVE_WHY_MAX 1024u
+/* Part of the reason if a damaged table is the only defect. The sink then has all files. */
+#define ARCHIVE_DAMAGED_TABLE "was already damaged on the node's disk"
 
 /* Reads an archive. `sink` may be NULL. If the archive is damaged or cannot be read, or the sink
  * fails, returns false and writes the reason and the position in the file to `why_out`

@@ -3,6 +3,8 @@
  * files that a restore of the latest moment needs, and prunes obsolete files.
  *
  * Pruning removes files only after it has read every byte of the full backup that supersedes them.
+ * A full backup with a damaged table supersedes nothing. It counts only while it is the newest one,
+ * because all members may be damaged, and a replacement would be no better.
  * The count applies only to the current epoch. An ended epoch stays until its end is older than the
  * period, because it may have events that a restore has omitted.
  *

@@ -188,7 +188,7 @@ class Status(Record):
     epoch: int  # The epoch of the feed.
     shards: int  # The number of shards of the feed.
     # All members. Keys: id, address, role, state, applied_index, committed_index, lag, version, disk,
-    # disk_reserve, clock, fetched, fetching, fetch_rate, differs_at, leads_last.
+    # disk_reserve, clock, fetched, fetching, fetch_rate, differs_at, leads_last, damaged.
     members: list[dict[str, Any]]
     digest: dict[str, Any]  # A hash of all results so far. Keys: index, value.
     store: dict[str, int]  # Statistics of the node's store. Their names may change between releases.

@@ -7,7 +7,8 @@
  *   CRC-32C  Detects incomplete and changed log entries and metadata on disk.
  *   SHA-256  Compares requests and definitions. Chains the versions of an order: the hash of each
  *            version includes the hash of the previous one.
- *   XXH3     Detects that members have executed the log differently (struct digest).
+ *   XXH3     Detects that members have executed the log differently (struct digest). Also
+ *            checks the blocks of RocksDB's tables.
  *   HMAC     Proves the knowledge of a secret.
  */
 #ifndef COMMON_HASH_H
@@ -19,6 +20,7 @@
 #include "common/bytes.h"
 
 uint64_t hash_xxh64(struct bytes bytes);
+uint64_t hash_xxh3(struct bytes bytes);
 uint32_t hash_crc32c(struct bytes bytes);
 /* Continues a CRC-32C over more bytes. */
 uint32_t hash_crc32c_more(uint32_t crc, struct bytes bytes);

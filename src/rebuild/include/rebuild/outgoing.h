@@ -11,6 +11,10 @@
  * released, when another one is requested, or when the receiver has asked for nothing for
  * `idle_ms`. The store removes the checkpoints of a crashed process when it opens.
  *
+ * Each piece of a table is checked before it is sent (store/damage.h). A new finding releases the
+ * checkpoint, so that the receiver starts again, with an intact member if there is one. A
+ * checkpoint that already has a finding is sent as it is.
+ *
  * Limits    One checkpoint at a time, and OUTGOING_PIECES pieces in memory.
  * Failures  The process ends if the disk fails (FATAL_STORAGE).
  * Thread    The loop. Files are created, read and removed on other threads (consensus/host.h).
@@ -27,6 +31,7 @@
 #include "consensus/host.h"
 #include "store/files.h"
 #include "store/store.h"
+#include "store/table_check.h"
 
 enum { OUTGOING_PIECES = QO_REBUILD_PIECES };
 
@@ -44,6 +49,8 @@ struct outgoing_piece {
     const struct store_file *file;
     uint64_t offset;
     size_t size;
+    struct table_check check;
+    bool is_damaged;
     struct host_work work;
 };
 
@@ -58,7 +65,8 @@ struct outgoing_options {
     void *owner;
     /* Called when the checkpoint has been made and can be read. */
     void (*made)(void *owner);
-    /* Called when `piece->message` is complete. The piece is free again when this returns. */
+    /* Called when `piece->message` is complete. If `piece->is_damaged`, it must not be sent, and
+     * the checkpoint has been released. The piece is free again when this returns. */
     void (*piece_read)(void *owner, struct outgoing_piece *piece);
     /* Called when the receiver has asked for nothing for `idle_ms`. The checkpoint is then
      * released. */
@@ -88,6 +96,7 @@ struct outgoing {
     char directory[QO_PATH_MAX + 1];
     struct store_file *files;
     uint32_t files_count;
+    bool has_findings;
 };
 
 void outgoing_open(struct outgoing *outgoing, const struct outgoing_options *options);

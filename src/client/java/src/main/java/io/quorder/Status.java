@@ -19,7 +19,7 @@ import java.util.Map;
  * @param members All members. Keys: {@code id}, {@code address}, {@code role}, {@code state},
  *     {@code applied_index}, {@code committed_index}, {@code lag}, {@code version}, {@code disk},
  *     {@code disk_reserve}, {@code clock}, {@code fetched}, {@code fetching}, {@code fetch_rate},
- *     {@code differs_at}, {@code leads_last}.
+ *     {@code differs_at}, {@code leads_last}, {@code damaged}.
  * @param fields All keys, as the node sent them.
  */
 public record Status(

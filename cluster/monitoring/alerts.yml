@@ -270,13 +270,20 @@ groups:
           summary: "The leader changed {{ $value | printf \"%.0f\" }} times within 15 minutes"
           description: "Writes pause at each change. The usual cause is the network between the nodes, or a disk that stalls."
 
-      # These two rules have no delay, because a jump is ignored for only ten minutes.
+      # These three rules have no delay, because a jump may be accepted after ten minutes.
+      - alert: QuorderTimeDoubted
+        expr: quorder_time_doubted == 1
+        labels: {severity: page}
+        annotations:
+          summary: "The leader {{ $labels.instance }} doubts the time, so no order changes"
+          description: "`quorderctl cluster status` shows the time of the members' clocks. If it is wrong, correct the clocks. If it is right, run `quorderctl clock accept`. See Clock jumps in docs/operate/troubleshooting.md."
+
       - alert: QuorderClockJumped
         expr: increase(quorder_clock_jumps_total[15m]) > 0
         labels: {severity: page}
         annotations:
           summary: "The clock of {{ $labels.instance }} has jumped ahead by more than an hour"
-          description: "The node ignores the jump for ten minutes. Run `quorderctl timeouts pause`, correct the clock, and do not restart the node: it would accept the wrong time at once. If you need longer, stop the node, because retention and erasure are not paused. Resume the timeouts only if `quorderctl cluster status` does not warn about the time: see Clock jumps in docs/operate/troubleshooting.md."
+          description: "If the new time is wrong, correct the clock. If a majority has jumped by up to seven days, the cluster accepts that after ten minutes. See Clock jumps in docs/operate/troubleshooting.md."
 
       - alert: QuorderBackupClockJumped
         expr: sum by (cluster, job) (increase(quorder_backup_clock_jumps_total[15m])) > 0

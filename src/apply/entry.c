@@ -561,10 +561,29 @@ entry_end(struct buf *buf, const struct entry_header *header)
 }
 
 bool
-entry_open(struct bytes entry, struct entry_header *header_out, struct cursor *commands_out)
+entry_peek(struct bytes entry, struct entry_header *header_out)
 {
     if (entry.size < HEADER_SIZE || get_le32(entry.data) != MAGIC ||
         entry.data[AT_FORMAT] != FORMAT) {
+        return false;
+    }
+    *header_out = (struct entry_header){
+        .name = {.node = get_le32(entry.data + AT_NODE),
+                 .incarnation = get_le64(entry.data + AT_INCARNATION),
+                 .counter = get_le64(entry.data + AT_COUNTER)},
+        .term = get_le64(entry.data + AT_TERM),
+        .time = (int64_t)get_le64(entry.data + AT_TIME),
+        .count = get_le32(entry.data + AT_COUNT),
+        .level = entry.data[AT_LEVEL],
+        .cut_tag = get_le16(entry.data + AT_CUT_TAG),
+    };
+    return true;
+}
+
+bool
+entry_open(struct bytes entry, struct entry_header *header_out, struct cursor *commands_out)
+{
+    if (!entry_peek(entry, header_out)) {
         return false;
     }
     uint32_t length = get_le32(entry.data + AT_LENGTH);
@@ -577,16 +596,6 @@ entry_open(struct bytes entry, struct entry_header *header_out, struct cursor *c
             return false;
         }
     }
-    *header_out = (struct entry_header){
-        .name = {.node = get_le32(entry.data + AT_NODE),
-                 .incarnation = get_le64(entry.data + AT_INCARNATION),
-                 .counter = get_le64(entry.data + AT_COUNTER)},
-        .term = get_le64(entry.data + AT_TERM),
-        .time = (int64_t)get_le64(entry.data + AT_TIME),
-        .count = get_le32(entry.data + AT_COUNT),
-        .level = entry.data[AT_LEVEL],
-        .cut_tag = get_le16(entry.data + AT_CUT_TAG),
-    };
     *commands_out = cursor_of(bytes_make(entry.data + HEADER_SIZE, length - HEADER_SIZE));
     return true;
 }

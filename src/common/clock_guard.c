@@ -3,6 +3,7 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -32,6 +33,9 @@ static enum clock_event
 end_window(struct clock_guard *guard)
 {
     enum clock_event event = CLOCK_NO_EVENT;
+    if (guard->is_strict && guard->lowest_us - guard->baseline_us > CLOCK_GAP_US) {
+        return event;
+    }
     if (guard->state == CLOCK_AHEAD) {
         event = CLOCK_JUMP_ACCEPTED;
         guard->jump_us = guard->lowest_us - guard->baseline_us;
@@ -61,7 +65,7 @@ clock_guard_update(struct clock_guard *guard, int64_t wall_us, int64_t uptime_us
     const int64_t offset_us = wall_us - uptime_us, ahead_us = offset_us - guard->baseline_us;
     const enum clock_state state = classify_offset(guard, offset_us);
     enum clock_event event = CLOCK_NO_EVENT;
-    if (uptime_us < CLOCK_SETTLE_US) {
+    if (uptime_us < CLOCK_SETTLE_US && !guard->is_strict) {
         *guard = clock_guard_make(wall_us, uptime_us);
         guard->jump_us = ahead_us;
         return state == CLOCK_AHEAD ? CLOCK_JUMP_ACCEPTED : CLOCK_NO_EVENT;
@@ -87,7 +91,19 @@ clock_guard_update(struct clock_guard *guard, int64_t wall_us, int64_t uptime_us
     return event;
 }
 
-/* -- The guard of this process ----------------------------------------------------------------- */
+bool
+clock_guard_is_wanted(const char *program)
+{
+    const char *value = getenv(CLOCK_GUARD_VARIABLE);
+    bool is_off = value != NULL && strcmp(value, "0") == 0;
+    if (!is_off && value != NULL && value[0] != '\0' && strcmp(value, "1") != 0) {
+        (void)fprintf(stderr, "%s: warning: ignoring %s, which must be 0 or 1\n", program,
+                      CLOCK_GUARD_VARIABLE);
+    }
+    return !is_off;
+}
+
+/* -- The guarded time of this process ---------------------------------------------------------- */
 
 static struct {
     bool is_on;
@@ -119,19 +135,14 @@ compare_clocks(enum clock_state *state_out)
     return uptime_us + guard.offset_us;
 }
 
-bool
+void
 clock_guard_start(clock_event_fn on_event)
 {
-    const char *value = getenv(CLOCK_GUARD_VARIABLE);
-    if (value != NULL && strcmp(value, "0") == 0) {
-        return true;
-    }
     int64_t wall_us = clock_wall_us();
     process.guard = clock_guard_make(wall_us, clock_monotonic_us());
     process.on_event = on_event;
     process.is_on = true;
     atomic_store(&process.ceiling_us, wall_us + CLOCK_JUMP_US);
-    return value == NULL || value[0] == '\0' || strcmp(value, "1") == 0;
 }
 
 enum clock_state

@@ -11,7 +11,7 @@ enum note_kind {
     ROUNDS_ASK = 1,      /* rounds.h: term:u64 nonce:u64 */
     ROUNDS_YES = 2,      /* the same */
     CLOCKS_ASK = 3,      /* clocks.h: the sender's monotonic clock in microseconds, u64 */
-    CLOCKS_ANSWER = 4,   /* the number from CLOCKS_ASK, then the wall clock, u64 each */
+    CLOCKS_ANSWER = 4,   /* the number from CLOCKS_ASK, then the clock, and any jump, u64 each */
     DIGESTS_TELL = 5,    /* digests.h: index:u64 and the sender's digest after that entry */
     DIGESTS_DIFFER = 6,  /* as DIGESTS_TELL; the reply if a digest differs; never answered */
     LEVELS_TELL = 7,     /* levels.h: u8 */

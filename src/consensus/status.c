@@ -19,9 +19,16 @@ consensus_host(const struct consensus *consensus)
 }
 
 bool
-consensus_time(const struct consensus *consensus, int64_t *time_us_out)
+consensus_time(const struct consensus *consensus, int64_t *time_us_out, int64_t *jump_us_out)
 {
-    return clocks_majority(&consensus->clocks, time_us_out);
+    return clocks_majority(&consensus->clocks, time_us_out, jump_us_out);
+}
+
+void
+consensus_set_clock_baseline(struct consensus *consensus, int64_t baseline_us)
+{
+    consensus->clocks.has_baseline = true;
+    consensus->clocks.baseline_us = baseline_us;
 }
 
 uint32_t

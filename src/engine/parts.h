@@ -3,6 +3,7 @@
 #define ENGINE_PARTS_H
 
 #include "consensus/host.h"
+#include "doubt.h"
 #include "engine/engine.h"
 #include "executor.h"
 #include "forgets.h"
@@ -28,6 +29,7 @@ struct engine {
     struct reads reads;
     struct timers *timers;
     struct outages *outages;
+    struct doubt doubt;
     struct forgets *forgets;
     struct keeping *keeping;
     struct forward *forward;
@@ -62,5 +64,7 @@ void orders_decided(struct engine *engine, const struct apply_results *results);
 bool engine_wanted(struct engine *engine, const struct engine_request *request);
 /* Answers the request with an error, unless it was already answered. */
 void engine_fail(struct engine *engine, struct engine_request *request, enum qo_error error);
+void engine_fail_because(struct engine *engine, struct engine_request *request, enum qo_error error,
+                         const char *reason);
 
 #endif

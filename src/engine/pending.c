@@ -3,6 +3,7 @@
 
 #include "common/assert.h"
 #include "common/limits.h"
+#include "doubt.h"
 
 enum {
     OWN_QUEUE = QO_CONNECTION_QUEUES,
@@ -107,6 +108,7 @@ pending_add(struct pending *pending, struct proposer proposer, const struct comm
     for (uint32_t i = 0; i < count; i++) {
         part.operations += operations_of(&commands[i]);
         part.level = commands[i].kind == COMMAND_LEVEL ? commands[i].level : part.level;
+        part.needs_time |= !doubt_lets_pass(&commands[i]);
         entry_add(&queue->parts, &commands[i]);
         part.size = queue->parts.size - before - sizeof part;
         if (part.size > QO_REQUEST_ENTRY_BYTES_MAX) {

@@ -44,6 +44,7 @@ struct pending_part {
     /* The minimum level (common/level.h) of the entry that will contain these commands. It is 1,
      * unless one of them is a COMMAND_LEVEL, which raises the cluster to this level. */
     uint8_t level;
+    bool needs_time; /* They must not be proposed while the time is in doubt (doubt.h). */
 };
 
 enum pending_class { PENDING_LIGHT, PENDING_BULK, PENDING_CLASSES };

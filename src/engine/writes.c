@@ -21,6 +21,7 @@ struct batch {
     uint64_t counter; /* The last part of the entry's unique name (struct entry_name). */
     struct buf entry;
     bool has_cut_tag;
+    bool is_in_doubt;                     /* It repeats the last entry's time (doubt.h). */
     uint32_t operations, bulk_operations; /* The second is a part of the first. */
     int64_t proposed_us;
     struct flight flight; /* The work in flight at `proposed_us`, including this entry. */
@@ -157,7 +158,7 @@ writes_time(struct engine *engine)
     struct leader_clock *clock = &engine->writes->clock;
     int64_t now_us = engine->host->monotonic_us(engine->host->context);
     int64_t majority_us;
-    if (!consensus_time(engine->consensus, &majority_us)) {
+    if (!doubt_read_time(engine, &majority_us)) {
         majority_us = INT64_MIN;
     }
     int64_t time_us = leader_clock_read(clock, majority_us, now_us);
@@ -175,7 +176,7 @@ engine_time(struct engine *engine)
     if (engine->view.ready || engine->manual_clock != NULL) {
         return writes_time(engine);
     }
-    bool known = consensus_time(engine->consensus, &majority_us);
+    bool known = doubt_read_time(engine, &majority_us);
     return known && majority_us > engine->view.time ? majority_us : engine->view.time;
 }
 
@@ -184,7 +185,7 @@ engine_time_ahead_us(struct engine *engine)
 {
     int64_t majority_us;
     if (!engine->view.ready || engine->manual_clock != NULL ||
-        !consensus_time(engine->consensus, &majority_us)) {
+        !consensus_time(engine->consensus, &majority_us, NULL)) {
         return 0;
     }
     int64_t ahead_us = writes_time(engine) - majority_us;
@@ -243,6 +244,18 @@ may_propose(struct engine *engine, struct engine_request *request, int64_t now_u
 #endif
 }
 
+static void
+fail_proposer(struct engine *engine, const struct proposer *proposer, enum qo_error error,
+              const char *reason)
+{
+    if (proposer->request == NULL) {
+        proposer->done(engine, false);
+        return;
+    }
+    engine_fail_because(engine, proposer->request, error, reason);
+    engine->client.done(engine->client.context, proposer->request);
+}
+
 /* Adds a command that removes old data (keeping.h) to batch->entry. It leaves room for few
  * operations, because the store must write all index rows of this entry at once
  * (store/lists/late.c). */
@@ -288,6 +301,11 @@ collect_class(struct engine *engine, enum pending_class kind, struct batch *batc
     while (pending_next(&writes->pending, kind, &part) &&
            !(kind == PENDING_BULK && bulk_must_wait(writes, batch, &part, now_us))) {
         struct engine_request *request = part.proposer.request;
+        if (batch->is_in_doubt && part.needs_time) {
+            pending_take(&writes->pending, kind, NULL);
+            fail_proposer(engine, &part.proposer, QO_UNAVAILABLE, ENGINE_REASON_CLOCK);
+            continue;
+        }
         if (!has_room(batch, &part)) {
             return false;
         }
@@ -322,7 +340,7 @@ collect_commands(struct engine *engine, struct batch *batch, struct entry_header
     uint64_t light_served = writes->pending.light_served;
     batch->proposed_us = now_us;
     header->level = engine->view.level;
-    if (keeping_removal_due(engine)) {
+    if (keeping_removal_due(engine) && !batch->is_in_doubt) {
         add_removal(engine, batch, header);
     }
     uint32_t of_removal = batch->operations;
@@ -340,21 +358,10 @@ collect_commands(struct engine *engine, struct batch *batch, struct entry_header
 }
 
 static void
-fail_proposer(struct engine *engine, const struct proposer *proposer, enum qo_error error)
-{
-    if (proposer->request == NULL) {
-        proposer->done(engine, false);
-        return;
-    }
-    engine_fail(engine, proposer->request, error);
-    engine->client.done(engine->client.context, proposer->request);
-}
-
-static void
 fail_batch(struct engine *engine, const struct batch *batch, enum qo_error error)
 {
     for (uint32_t i = 0; i < batch->slots_count; i++) {
-        fail_proposer(engine, &batch->slots[i].part.proposer, error);
+        fail_proposer(engine, &batch->slots[i].part.proposer, error, NULL);
     }
 }
 
@@ -370,15 +377,18 @@ propose_entry(struct engine *engine)
     struct entry_header header = {
         .name = {engine->identity->node_id, engine->identity->incarnation, batch->counter},
         .term = engine->view.term,
+        .time = writes_time(engine),
         .cut_tag = writes->cut_tag,
     };
+    batch->is_in_doubt = engine->doubt.doubted_time != 0;
+    header.time = batch->is_in_doubt ? engine->doubt.last_time : header.time;
     collect_commands(engine, batch, &header);
     if (header.count == 0) {
         recycle_batch(writes, batch);
         return false;
     }
     writes->counter = batch->counter;
-    header.time = writes_time(engine);
+    doubt_note_entry(engine, &header);
     entry_end(&batch->entry, &header);
     if (consensus_propose(engine->consensus, buf_bytes(&batch->entry)) != QO_OK) {
         fail_batch(engine, batch, QO_UNAVAILABLE);
@@ -406,7 +416,7 @@ knows_time(struct engine *engine)
 {
     int64_t time_us;
     struct writes *writes = engine->writes;
-    writes->time_known = writes->time_known || consensus_time(engine->consensus, &time_us);
+    writes->time_known = writes->time_known || consensus_time(engine->consensus, &time_us, NULL);
     if (!writes->time_known) {
         log_limited(&writes->time_log, LOG_WARN, "time_unknown", "why=\"%s\"",
                     "too few members have reported their clocks; writes wait");
@@ -544,7 +554,7 @@ put_slot_back(struct engine *engine, const struct batch *batch, const struct slo
     /* Since an open batch, later writes of its connections may have reached another leader. A
      * removal has no queue, so keeping.c retries it. */
     if (batch->open || proposer->done == keeping_removal_executed) {
-        fail_proposer(engine, proposer, QO_UNAVAILABLE);
+        fail_proposer(engine, proposer, QO_UNAVAILABLE, NULL);
         return;
     }
     if (proposer->request != NULL) {
@@ -659,7 +669,7 @@ refuse_pending(struct engine *engine)
         for (enum pending_class kind = 0; kind < PENDING_CLASSES; kind++) {
             if (pending_next(pending, kind, &part)) {
                 pending_take(pending, kind, NULL);
-                fail_proposer(engine, &part.proposer, QO_UNAVAILABLE);
+                fail_proposer(engine, &part.proposer, QO_UNAVAILABLE, NULL);
             }
         }
     }

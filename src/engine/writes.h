@@ -46,7 +46,8 @@ struct writes *writes_open(struct engine *engine);
 void writes_add_own(struct engine *engine, const struct command *commands, uint32_t count,
                     own_done_fn done);
 
-/* Returns the time that this leader would put into an entry now. */
+/* Returns the time that this leader would put into an entry now. While it doubts the majority's
+ * time (doubt.h), the result continues from the last trusted one, but no entry gets it. */
 int64_t writes_time(struct engine *engine);
 /* Returns a lower bound for the times of all entries that are executed after this call, while this
  * node leads. */

@@ -12,6 +12,7 @@
 #include "backup/replayer.h"
 #include "backup/restore.h"
 #include "common/assert.h"
+#include "common/clock_guard.h"
 #include "common/entropy.h"
 #include "common/limits.h"
 #include "common/log.h"
@@ -20,7 +21,6 @@
 #include "members/join.h"
 #include "process/address.h"
 #include "process/budget.h"
-#include "process/clock_jumps.h"
 #include "process/config.h"
 #include "process/log_time.h"
 #include "process/memory.h"
@@ -565,7 +565,7 @@ main(int count, char **values)
     }
     log_set_level(arguments.config.log_level);
     log_find_journal();
-    clock_jumps_watch();
+    arguments.config.node.trusts_clocks = arguments.dev || !clock_guard_is_wanted("quorderd");
     if (joins) {
         prepare_join(&arguments);
     }

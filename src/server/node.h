@@ -37,6 +37,7 @@ struct node_options {
     bool leads_last;
     struct engine_paused paused;
     uint32_t timeout_grace_ms;
+    bool trusts_clocks; /* See struct engine_options. */
     /* Ordinary writes are rejected if fewer bytes are free on the disk. UINT64_MAX selects the
      * default: 5 % of the disk, at most 1 GiB. */
     uint64_t disk_reserve;

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "common/assert.h"
-#include "common/clock_guard.h"
 #include "private.h"
 
 struct tls_stream {
@@ -93,10 +92,6 @@ new_stream(const struct tls_context *context)
     BIO_set_data(bio, stream);
     BIO_set_init(bio, 1);
     SSL_set_bio(stream->ssl, bio, bio);
-    /* A jump of the clock must not make certificates expire. */
-    if (clock_guard_poll() == CLOCK_AHEAD) {
-        X509_VERIFY_PARAM_set_time(SSL_get0_param(stream->ssl), clock_guarded_us() / 1000000);
-    }
     return stream;
 }
 

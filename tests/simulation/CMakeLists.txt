@@ -53,14 +53,14 @@ add_library(qo_simulation OBJECT
     checks/acks.c checks/elections.c checks/model.c checks/roles.c checks/truth.c
     distance/distance.c
     faults/changes.c faults/cuts.c faults/network.c faults/scenes.c faults/upgrade.c faults/weather.c
-    faults/wrong.c
+    faults/jumps.c faults/wrong.c
     jobs/coverage.c jobs/definitions.c jobs/jobs.c jobs/naive.c jobs/oracle.c jobs/searches.c jobs/workers.c
     jobs/writes.c
     ledger/auditor.c ledger/bookkeepers.c ledger/books.c ledger/counts.c ledger/ledger.c ledger/machines.c
     ledger/observer.c ledger/traffic.c
     media/disk.c media/media.c media/media_care.c media/media_files.c
     node/connections.c node/real_node.c
-    outages/faults.c outages/scenarios.c outages/shop.c
+    outages/clocks.c outages/faults.c outages/scenarios.c outages/shop.c
     users/listeners.c users/takers.c users/user.c users/users.c users/workers.c)
 # Private headers of consensus and store.
 target_include_directories(qo_simulation PUBLIC
@@ -111,6 +111,7 @@ set_tests_properties(simulation/queues_source_seeds PROPERTIES LABELS "simulatio
 simulation_campaign(outages --outages --first 0 --seeds 126)
 simulation_campaign(outages_source_seeds --of-sources --outages --seeds 1080 CONFIGURATIONS thorough)
 set_tests_properties(simulation/outages_source_seeds PROPERTIES LABELS "simulation;thorough" COST 100)
+simulation_campaign(clocks --clocks --first 0 --seeds 144)
 simulation_test(failed_seeds "${CMAKE_CURRENT_SOURCE_DIR}/campaign" --report)
 simulation_test(replays "${CMAKE_CURRENT_SOURCE_DIR}/replays" $<TARGET_FILE:quorder_simulation>)
 
@@ -198,12 +199,14 @@ simulation_finds_without(believe_refusals 2000 LONG) # a member that stays behin
 # files. Only the target `mutants` builds these executables.
 function(simulation_finds_mistake mistake seeds)
     string(TOLOWER "${mistake}" name)
-    cmake_parse_arguments(PARSE_ARGV 2 arg "LEDGER;QUEUES;OUTAGES" CASE "")
+    cmake_parse_arguments(PARSE_ARGV 2 arg "LEDGER;QUEUES;OUTAGES;CLOCKS" CASE "")
     set(case)
     if(arg_CASE) # The mistake shows in this case of distance/, instead of the runs with faults.
         set(case --round-trips ${arg_CASE})
     elseif(arg_OUTAGES)
         set(case --outages)
+    elseif(arg_CLOCKS)
+        set(case --clocks)
     elseif(arg_LEDGER)
         set(case --ledger)
     elseif(arg_QUEUES)
@@ -235,6 +238,8 @@ simulation_finds_mistake(PAUSE_IGNORED 36 engine/timers.c OUTAGES)
 simulation_finds_mistake(OUTAGE_DATED_ON_ARRIVAL 1080 engine/outages.c OUTAGES)
 simulation_finds_mistake(PROBE_IGNORES_LOG 360 engine/outages.c OUTAGES)
 simulation_finds_mistake(PROBE_WITHOUT_MAJORITY 1080 engine/outages.c OUTAGES)
+simulation_finds_mistake(ORDERS_CHANGE_IN_DOUBT 72 engine/doubt.c CLOCKS)
+simulation_finds_mistake(GAP_NOT_DOUBTED 144 engine/doubt.c CLOCKS)
 simulation_finds_mistake(REQUEST_ID_NOT_LOOKED_UP 20 apply/request_ids/request_ids.c)
 simulation_finds_mistake(TIMER_WITHOUT_VERSION 200 apply/orders/timer.c)
 simulation_finds_mistake(UNIQUE_STORE_ONLY 100 apply/orders/uniques.c)

@@ -332,6 +332,9 @@ answer_arrives(void *context)
 void
 clients_answer(unsigned id, const struct request *request, const struct answer *answer)
 {
+    if (request->client == CLIENT_UNHEARD) {
+        return;
+    }
     if (request->client >= CLIENT_DISTANCE) {
         distance_receive(request, answer);
     } else if (request->client >= CLIENT_STREAM) {

@@ -200,6 +200,7 @@ ground_host(unsigned id)
         .freshen = freshen,
         .wall_us = wall_us,
         .monotonic_us = monotonic_us,
+        .uptime_us = monotonic_us,
         .chance = chance_of,
         .tick = begin_ticks,
         .set_alarm = set_alarm,

@@ -20,6 +20,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "distance/cases.h"
+#include "outages/clocks.h"
 #include "outages/scenarios.h"
 #include "run.h"
 #include "story.h"
@@ -45,7 +46,7 @@ struct campaign {
     uint64_t members;    /* The number of members, or 0 if each seed determines it. */
     enum run_changes changes;
     const char *round_trips; /* The argument of --round-trips, or NULL for runs with faults. */
-    bool outages;
+    bool outages, clocks;
     char directory[64];
     /* The results so far. */
     int64_t begun_us;
@@ -94,8 +95,8 @@ run_in_child(const struct campaign *campaign, uint64_t seed)
         distance_run_case(campaign->round_trips, seed, &campaign->rules);
         _exit(0);
     }
-    if (campaign->outages) {
-        outage_run_seed(seed, &campaign->rules);
+    if (campaign->outages || campaign->clocks) {
+        (campaign->clocks ? clocks_run_seed : outage_run_seed)(seed, &campaign->rules);
         _exit(0);
     }
     run_seed(seed, &(struct run_options){
@@ -183,8 +184,8 @@ show_failure(const struct campaign *campaign, uint64_t seed)
     if (campaign->changes != RUN_CHANGES_DRAWN) {
         (void)printf(campaign->changes == RUN_CHANGES ? " --changes" : " --no-changes");
     }
-    if (campaign->outages) {
-        (void)printf(" --outages");
+    if (campaign->outages || campaign->clocks) {
+        (void)printf(campaign->clocks ? " --clocks" : " --outages");
     }
     if (campaign->round_trips != NULL) {
         (void)printf(" --round-trips %s", campaign->round_trips);
@@ -307,6 +308,7 @@ show_usage(void)
                   "  --queues         compare takes with a naive model of their queue\n"
                   "  --round-trips C  inject no faults, and count the round trips of case C\n"
                   "  --outages        check the grace period and the pause of timeouts\n"
+                  "  --clocks         check the rule for a doubtful time\n"
                   "  --expect-finding exit 0 at the first finding, and 1 without one\n",
                   program, program);
     return 2;
@@ -321,8 +323,8 @@ read_options(struct campaign *campaign, int count, char **words)
         char *end = NULL;
         uint64_t number = value != NULL ? strtoull(value, &end, 10) : 0;
         bool is_number = value != NULL && *value >= '0' && *value <= '9' && *end == '\0';
-        if (strcmp(words[i], "--outages") == 0) {
-            campaign->outages = true;
+        if (strcmp(words[i], "--outages") == 0 || strcmp(words[i], "--clocks") == 0) {
+            *(words[i][2] == 'c' ? &campaign->clocks : &campaign->outages) = true;
             continue;
         }
         if (strcmp(words[i], "--expect-finding") == 0) {

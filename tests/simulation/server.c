@@ -70,6 +70,12 @@ server_of(unsigned id)
     return servers[id];
 }
 
+struct engine *
+server_engine(const struct server *server)
+{
+    return server->engine;
+}
+
 bool
 server_leads(const struct server *server)
 {

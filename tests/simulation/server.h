@@ -19,6 +19,7 @@
 #include "common/bytes.h"
 #include "consensus/consensus.h"
 
+struct engine;
 struct store;
 struct server;
 
@@ -75,6 +76,7 @@ void server_ask(struct server *server, const struct request *request);
 /* Does the work at the end of an iteration of the member's event loop. */
 void server_turn(struct server *server);
 struct server *server_of(unsigned id);
+struct engine *server_engine(const struct server *server);
 
 /* Returns whether the member answers the requests that need the leader. */
 bool server_leads(const struct server *server);

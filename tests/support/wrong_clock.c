@@ -1,8 +1,8 @@
 /*
  * wrong_clock: a preloaded library that sets the wall clock of a process QO_CLOCK_AHEAD_S seconds
  * ahead. If QO_CLOCK_FILE names a file, the number of seconds is read from the first four
- * characters of that file instead, such as "+004". Overwriting them changes the clock while the
- * process runs. Thread: any.
+ * characters of that file instead, such as "+004", or "+03h" and "+01y" for hours and years.
+ * Overwriting them changes the clock while the process runs. Thread: any.
  */
 #include <fcntl.h>
 #include <stdatomic.h>
@@ -43,7 +43,7 @@ seconds_ahead(void)
     }
     uint32_t now = atomic_load(changing);
     memcpy(text, &now, sizeof now);
-    return strtol(text, NULL, 10);
+    return strtol(text, NULL, 10) * (text[3] == 'y' ? 365 * 86400 : text[3] == 'h' ? 3600 : 1);
 }
 
 int

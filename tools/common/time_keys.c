@@ -148,6 +148,10 @@ static const struct time_key of_parked[] = {
     {"parked", of_parked_event},
     {NULL, NULL},
 };
+static const struct time_key of_status[] = {
+    {"doubted_time", NULL},
+    {NULL, NULL},
+};
 static const struct time_key part_record[] = {
     {"at", NULL},
     {NULL, NULL},
@@ -169,6 +173,10 @@ static const struct time_key of_order_or_null[] = {
     {"updated_at", NULL},
     {"entered_at", NULL},
     {"deadline", part_deadline},
+    {NULL, NULL},
+};
+static const struct time_key of_cluster[] = {
+    {"doubted_time", NULL},
     {NULL, NULL},
 };
 static const struct time_key of_own_order[] = {
@@ -228,11 +236,13 @@ static const struct time_key types[] = {
     {"Done", of_done},
     {"ParkedEvent", of_parked_event},
     {"Parked", of_parked},
+    {"Status", of_status},
     {"record", part_record},
     {"Audit", of_audit},
     {"Backup", of_backup},
     {"Advanced", of_advanced},
     {"OrderOrNull", of_order_or_null},
+    {"Cluster", of_cluster},
     {"OwnOrder", of_own_order},
     {"OwnOrders", of_own_orders},
     {"OwnEvent", of_own_event},

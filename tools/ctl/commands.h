@@ -104,6 +104,7 @@ int run_cluster_open(struct ctl *ctl);
 int run_cluster_upgrade(struct ctl *ctl);
 int run_timeouts_pause(struct ctl *ctl);
 int run_timeouts_resume(struct ctl *ctl);
+int run_clock_accept(struct ctl *ctl);
 int run_member_list(struct ctl *ctl);
 int run_member_remove(struct ctl *ctl);
 int run_member_promote(struct ctl *ctl);

@@ -45,7 +45,7 @@ const (
 const (
 	// The node is not the leader, and cannot forward the request now.
 	ErrNotLeader Code = "not_leader"
-	// The cluster has no leader or no majority, or is closed. Nothing was proposed.
+	// The cluster has no leader or no majority, is closed, or doubts the time. Nothing was proposed.
 	ErrUnavailable Code = "unavailable"
 	// The time limit expired during a read, or before a write was proposed.
 	ErrTimeout Code = "timeout"

@@ -54,6 +54,7 @@ var methods = map[string]methodRules{
 	"cluster.open":        {kindWrite, repeatIdempotent},
 	"timeouts.pause":      {kindWrite, repeatNone},
 	"timeouts.resume":     {kindWrite, repeatNone},
+	"clock.accept":        {kindWrite, repeatIdempotent},
 	"member.change":       {kindWrite, repeatNone},
 	"member.join":         {kindWrite, repeatNone},
 	"leader.transfer":     {kindWrite, repeatNone},

@@ -499,6 +499,8 @@ type Status struct {
 	// How far the cluster's time, as recorded in the log, is ahead of the clocks of a majority of
 	// members; 0 except on the leader.
 	TimeAheadMS int64 `json:"time_ahead_ms"`
+	// Only on a leader that doubts the time: the time that the clocks of a majority show.
+	DoubtedTime time.Time `json:"doubted_time,omitempty"`
 	// Only on the leader: the pending `member.change`.
 	Change *MemberChange `json:"change,omitempty"`
 	// Up to 32 gateways and relays of earlier releases that are connected to this node. Needs the

@@ -2,10 +2,34 @@
 #include "clocks.h"
 
 #include "common/assert.h"
+#include "common/clock_guard.h"
 #include "common/log.h"
 
-enum { ASK_BYTES = 8, ANSWER_BYTES = 16 };
-static_assert(ANSWER_BYTES <= QO_LINK_NOTE_BYTES_MAX, "the links carry notes of this size");
+enum { ASK_BYTES = 8, ANSWER_BYTES = 16, JUMP_BYTES = 8 };
+static_assert(ANSWER_BYTES + JUMP_BYTES <= QO_LINK_NOTE_BYTES_MAX,
+              "the links carry notes of this size");
+
+/* Inserts a value into an ascending array of `count` values. */
+static void
+insert_sorted(int64_t *sorted, uint32_t count, int64_t value)
+{
+    for (; count > 0 && sorted[count - 1] > value; count--) {
+        sorted[count] = sorted[count - 1];
+    }
+    sorted[count] = value;
+}
+
+/* Returns this member's wall clock, and sets `*jump_us_out` from the same reading. */
+static int64_t
+read_own_clock(const struct clocks *clocks, int64_t *jump_us_out)
+{
+    const struct host *host = clocks->host;
+    const int64_t wall_us = host->wall_us(host->context);
+    const int64_t ahead_us =
+        clocks->has_baseline ? wall_us - host->uptime_us(host->context) - clocks->baseline_us : 0;
+    *jump_us_out = ahead_us > CLOCK_JUMP_US ? ahead_us : 0;
+    return wall_us;
+}
 
 /* -- Comparing --------------------------------------------------------------------------------- */
 
@@ -20,12 +44,7 @@ find_median(const struct clocks *clocks, int64_t *median_ms_out)
         const struct clocks_member *member = &clocks->members[i];
         voters += member->votes ? 1 : 0;
         if (member->votes && member->known) {
-            uint32_t at = known;
-            for (; at > 0 && sorted[at - 1] > member->ahead_ms; at--) {
-                sorted[at] = sorted[at - 1];
-            }
-            sorted[at] = member->ahead_ms;
-            known++;
+            insert_sorted(sorted, known++, member->ahead_ms);
         }
     }
     if (known <= voters / 2) {
@@ -92,10 +111,13 @@ static void
 send_answer(const struct clocks *clocks, uint32_t to, uint64_t question)
 {
     const struct transport *transport = clocks->transport;
-    uint8_t body[ANSWER_BYTES];
+    uint8_t body[ANSWER_BYTES + JUMP_BYTES];
+    int64_t jump_us;
     put_le64(body, question);
-    put_le64(body + 8, (uint64_t)clocks->host->wall_us(clocks->host->context));
-    transport->note(transport->context, to, CLOCKS_ANSWER, bytes_make(body, sizeof body));
+    put_le64(body + 8, (uint64_t)read_own_clock(clocks, &jump_us));
+    put_le64(body + ANSWER_BYTES, (uint64_t)jump_us);
+    transport->note(transport->context, to, CLOCKS_ANSWER,
+                    bytes_make(body, jump_us != 0 ? sizeof body : ANSWER_BYTES));
 }
 
 static void
@@ -115,7 +137,7 @@ learn_trip(struct clocks_member *member, uint16_t trip_ms)
  * question has been sent in the meantime, as happens over slow links. */
 static void
 learn_offset(const struct clocks *clocks, struct clocks_member *member, int64_t asked_us,
-             int64_t wall_us)
+             int64_t wall_us, int64_t jump_us)
 {
     int64_t now_us = clocks->host->monotonic_us(clocks->host->context);
     int64_t trip_us = now_us - asked_us;
@@ -123,6 +145,7 @@ learn_offset(const struct clocks *clocks, struct clocks_member *member, int64_t 
         /* The member read its clock before `now_us`. So its wall clock now shows at least this
          * node's monotonic clock plus `offset_us`. */
         member->offset_us = wall_us - now_us;
+        member->jump_us = jump_us;
         member->answered_us = now_us;
         learn_trip(member, (uint16_t)(trip_us / 1000));
     }
@@ -140,7 +163,8 @@ learn_difference(const struct clocks *clocks, struct clocks_member *member, int6
 }
 
 static void
-receive_answer(struct clocks *clocks, uint32_t from, int64_t question, int64_t wall_us)
+receive_answer(struct clocks *clocks, uint32_t from, int64_t question, int64_t wall_us,
+               int64_t jump_us)
 {
     for (uint32_t i = 0; i < clocks->members_count; i++) {
         struct clocks_member *member = &clocks->members[i];
@@ -148,7 +172,7 @@ receive_answer(struct clocks *clocks, uint32_t from, int64_t question, int64_t w
             learn_difference(clocks, member, wall_us);
         }
         if (member->id == from) {
-            learn_offset(clocks, member, question, wall_us);
+            learn_offset(clocks, member, question, wall_us, jump_us);
         }
     }
 }
@@ -197,8 +221,9 @@ clocks_receive(struct clocks *clocks, uint32_t from, uint8_t kind, struct bytes 
         send_answer(clocks, from, question);
     } else if (kind == CLOCKS_ANSWER) {
         int64_t wall_us = (int64_t)cursor_le64(&cursor);
+        int64_t jump_us = body.size > ANSWER_BYTES ? (int64_t)cursor_le64(&cursor) : 0;
         if (cursor_done(&cursor)) {
-            receive_answer(clocks, from, (int64_t)question, wall_us);
+            receive_answer(clocks, from, (int64_t)question, wall_us, jump_us);
         }
     }
 }
@@ -216,9 +241,9 @@ clocks_off(const struct clocks *clocks, uint32_t id, int64_t *off_ms_out)
 }
 
 bool
-clocks_majority(const struct clocks *clocks, int64_t *time_us_out)
+clocks_majority(const struct clocks *clocks, int64_t *time_us_out, int64_t *jump_us_out)
 {
-    int64_t latest[QO_MEMBERS_MAX]; /* The latest first. */
+    int64_t times[QO_MEMBERS_MAX], without_jumps[QO_MEMBERS_MAX];
     uint32_t voters = 0, known = 0;
     int64_t now_us = clocks->host->monotonic_us(clocks->host->context);
     for (uint32_t i = 0; i < clocks->members_count; i++) {
@@ -228,21 +253,21 @@ clocks_majority(const struct clocks *clocks, int64_t *time_us_out)
                      now_us - member->answered_us <= 3 * QO_CLOCK_TRIP_MS_MAX * INT64_C(1000);
         voters += member->votes ? 1 : 0;
         if (member->votes && (self || fresh)) {
-            int64_t time_us =
-                self ? clocks->host->wall_us(clocks->host->context) : now_us + member->offset_us;
-            uint32_t at = known;
-            for (; at > 0 && latest[at - 1] < time_us; at--) {
-                latest[at] = latest[at - 1];
-            }
-            latest[at] = time_us;
-            known++;
+            int64_t jump_us = member->jump_us;
+            int64_t time_us = self ? read_own_clock(clocks, &jump_us) : now_us + member->offset_us;
+            insert_sorted(times, known, time_us);
+            insert_sorted(without_jumps, known++, time_us - jump_us);
         }
     }
     if (known <= voters / 2) {
         return false;
     }
     QO_ASSERT(known <= voters && voters / 2 < known);
-    *time_us_out = latest[voters / 2];
+    const uint32_t at = known - 1 - voters / 2;
+    *time_us_out = times[at];
+    if (jump_us_out != NULL) {
+        *jump_us_out = times[at] - without_jumps[at];
+    }
     return true;
 }
 
@@ -259,20 +284,16 @@ has_distance(const struct clocks *clocks, const struct clocks_member *member)
 uint32_t
 clocks_round_trip_ms(const struct clocks *clocks)
 {
-    uint32_t sorted[QO_MEMBERS_MAX];
+    int64_t sorted[QO_MEMBERS_MAX];
     uint32_t voters = 0, known = 0;
     for (uint32_t i = 0; i < clocks->members_count; i++) {
         const struct clocks_member *member = &clocks->members[i];
         voters += member->votes ? 1 : 0;
         if (member->votes && has_distance(clocks, member)) {
-            uint32_t at = known++;
-            for (; at > 0 && sorted[at - 1] > member->shortest_trip_ms; at--) {
-                sorted[at] = sorted[at - 1];
-            }
-            sorted[at] = member->shortest_trip_ms;
+            insert_sorted(sorted, known++, member->shortest_trip_ms);
         }
     }
-    return known > voters / 2 ? sorted[voters / 2] : 0;
+    return known > voters / 2 ? (uint32_t)sorted[voters / 2] : 0;
 }
 
 void
@@ -285,5 +306,5 @@ clocks_tick(struct clocks *clocks, uint64_t now_ms)
     ask_clocks(clocks);
     int64_t time_us;
     clocks->next_ms =
-        now_ms + (clocks_majority(clocks, &time_us) ? QO_CLOCK_ASK_MS : QO_CLOCK_SEEK_MS);
+        now_ms + (clocks_majority(clocks, &time_us, NULL) ? QO_CLOCK_ASK_MS : QO_CLOCK_SEEK_MS);
 }

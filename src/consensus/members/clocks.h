@@ -17,6 +17,9 @@
  * less strict: it also uses slower answers, with a round trip of up to QO_CLOCK_TRIP_MS_MAX by the
  * monotonic clock.
  *
+ * Jumps: while a member's clock is more than CLOCK_JUMP_US ahead of its baseline, its answers also
+ * have the size of that jump. Release 0.9.0 ignores these longer answers, and so that clock.
+ *
  * Two members: the median of two clocks is halfway between them. If they differ by more than twice
  * QO_CLOCK_OFF_MS_MAX, both are logged, because nothing shows which of them is wrong.
  *
@@ -54,6 +57,7 @@ struct clocks_member {
      * arrived. The monotonic clock plus this offset estimates the member's clock, and is never
      * ahead of it. */
     int64_t offset_us;
+    int64_t jump_us;     /* In that answer; 0 if it has none. */
     int64_t answered_us; /* When that answer arrived, by the monotonic clock; 0 if never. */
     uint16_t trips_ms[QO_CLOCK_TRIPS]; /* A ring of the latest round trips, rounded down. */
     uint32_t trips_count;              /* All round trips so far. */
@@ -68,6 +72,8 @@ struct clocks {
     struct clocks_member members[QO_MEMBERS_MAX];
     int64_t asked_us, asked_monotonic_us; /* This node's clocks at the last question. */
     uint64_t next_ms;                     /* When to ask again. */
+    bool has_baseline;
+    int64_t baseline_us; /* The expected wall clock, minus the host's uptime. */
 };
 
 /* The pointers must stay valid until the process ends. */
@@ -86,9 +92,8 @@ void clocks_receive(struct clocks *clocks, uint32_t from, uint8_t kind, struct b
  * Returns false if that is unknown. */
 bool clocks_off(const struct clocks *clocks, uint32_t id, int64_t *off_ms_out);
 
-/* Sets `*time_us_out` to the latest time that the clocks of a majority of all voters have reached.
- * Returns false if too few clocks are known. */
-bool clocks_majority(const struct clocks *clocks, int64_t *time_us_out);
+/* See consensus_time(). */
+bool clocks_majority(const struct clocks *clocks, int64_t *time_us_out, int64_t *jump_us_out);
 
 /* Returns the round trip within which a majority of the voters can answer, including this member.
  * Returns 0 if too few have answered recently. */

@@ -4,7 +4,7 @@
 
 #include "common/assert.h"
 #include "common/bytes.h"
-#include "common/clock_guard.h"
+#include "common/clock.h"
 #include "common/entropy.h"
 #include "consensus/host.h"
 
@@ -38,7 +38,14 @@ static int64_t
 wall_us(void *context)
 {
     (void)context;
-    return clock_guarded_us();
+    return clock_wall_us();
+}
+
+static int64_t
+uptime_us(void *context)
+{
+    (void)context;
+    return clock_monotonic_us();
 }
 
 static int64_t
@@ -147,6 +154,7 @@ host_uv_open(uv_loop_t *loop)
         .freshen = update_now,
         .wall_us = wall_us,
         .monotonic_us = monotonic_us,
+        .uptime_us = uptime_us,
         .chance = random_between,
         .tick = start_ticks,
         .set_alarm = set_alarm,

@@ -7,7 +7,7 @@
 #include "apply/apply.h"
 #include "backup/journal.h"
 #include "common/assert.h"
-#include "common/clock_guard.h"
+#include "common/clock.h"
 #include "common/log.h"
 #include "rebuild/outgoing.h"
 #include "rebuild/pace.h"
@@ -305,7 +305,7 @@ find_previous_checksum(const struct consensus *consensus, uint64_t index)
 static void
 note_drill(struct metrics *metrics, bool has_passed, uint64_t age_ms)
 {
-    int64_t now_us = clock_guarded_us();
+    int64_t now_us = clock_wall_us();
     metrics->has_drill = true;
     if (has_passed && age_ms < (uint64_t)now_us / 1000) {
         metrics->proven_us = now_us - (int64_t)age_ms * 1000;
@@ -315,7 +315,7 @@ note_drill(struct metrics *metrics, bool has_passed, uint64_t age_ms)
 struct backup_schedule
 backups_schedule(const struct backups *backups)
 {
-    bool is_recent = llabs(clock_guarded_us() - backups->schedule_us) <= SCHEDULE_LIFETIME_US;
+    bool is_recent = llabs(clock_wall_us() - backups->schedule_us) <= SCHEDULE_LIFETIME_US;
     return is_recent ? backups->schedule : (struct backup_schedule){0};
 }
 
@@ -348,7 +348,7 @@ read_log(struct node *node, struct request *request, const struct wire_request *
     if (wire->full_period_ms != 0 &&
         wire->full_period_ms >= backups_schedule(node->backups).period_ms) {
         node->backups->schedule = (struct backup_schedule){wire->full_period_ms, wire->full_due};
-        node->backups->schedule_us = clock_guarded_us();
+        node->backups->schedule_us = clock_wall_us();
     }
     if (is_restorable && wire->index > node->backups->log_goal) {
         node->backups->log_goal = last;

@@ -3,7 +3,7 @@
 
 #include <stdbool.h>
 
-#include "common/clock_guard.h"
+#include "common/clock.h"
 
 static bool is_manual;
 
@@ -16,6 +16,6 @@ log_time_set_manual(void)
 int64_t
 log_time_estimate(int64_t last_entry_us)
 {
-    int64_t wall_us = clock_guarded_us();
+    int64_t wall_us = clock_wall_us();
     return is_manual || last_entry_us > wall_us ? last_entry_us : wall_us;
 }

@@ -4,7 +4,6 @@
 #include "certificate.h"
 #include "common/assert.h"
 #include "common/clock.h"
-#include "common/clock_guard.h"
 #include "common/log.h"
 #include "tls/stream.h"
 
@@ -202,7 +201,7 @@ encrypted_close_untrusted(struct sessions *sessions)
         return;
     }
     const struct tls_context *context = certificate_context(sessions->node->certificate);
-    int64_t now_s = clock_guarded_us() / 1000000;
+    int64_t now_s = clock_wall_us() / 1000000;
     uint32_t checks = 0;
     for (uint32_t i = 0; i < sessions->slots_used && checks < QO_TLS_CHECKS_MAX; i++) {
         struct session *session = sessions->slots[i];

@@ -8,7 +8,6 @@
 #include "backup/backups.h"
 #include "common/assert.h"
 #include "common/clock.h"
-#include "common/clock_guard.h"
 #include "common/histogram.h"
 #include "consumers/gauges.h"
 #include "feed/feeds.h"
@@ -318,7 +317,7 @@ sample_proven_backup(const struct metrics_sources *r)
 {
     const struct metrics *metrics = r->node->metrics;
     if (metrics->has_drill) {
-        sample_seconds(r, metrics->proven_us <= clock_guarded_us() ? metrics->proven_us : 0);
+        sample_seconds(r, metrics->proven_us <= clock_wall_us() ? metrics->proven_us : 0);
     }
 }
 
@@ -347,7 +346,7 @@ static void
 sample_clock_offset(const struct metrics_sources *r)
 {
     int64_t majority_us;
-    if (consensus_time(r->node->consensus, &majority_us)) {
+    if (consensus_time(r->node->consensus, &majority_us, NULL)) {
         sample_seconds(r, clock_wall_us() - majority_us);
     }
 }
@@ -482,15 +481,16 @@ sample_certificate_expiry(const struct metrics_sources *r)
     X("clock_offset_seconds", "gauge",                                                             \
       "How far this node's clock is ahead of the time that a majority's clocks have reached.",     \
       sample_clock_offset(r))                                                                      \
-    X("clock_jumps_total", "counter",                                                              \
-      "Forward jumps of this node's clock by more than an hour that it has ignored at first.",     \
-      sample_integer(r, clock_guard_jumps()))                                                      \
+    X("clock_jumps_total", "counter", "Forward jumps of this node's clock by more than an hour.",  \
+      sample_integer(r, engine_counts(n->engine)->clock_jumps))                                    \
     X("backup_clock_jumps_total", "counter",                                                       \
       "Forward jumps of the backup host's clock that `backup follow` has reported to this node.",  \
       sample_integer(r, n->metrics->backup_clock_jumps))                                           \
     X("time_ahead_seconds", "gauge",                                                               \
       "How far this leader's entry timestamps are ahead of a majority's clocks.",                  \
       sample_seconds(r, engine_time_ahead_us(n->engine)))                                          \
+    X("time_doubted", "gauge", "1 while this leader doubts the time, so that no order changes.",   \
+      sample_integer(r, engine_doubted_time(n->engine) != 0))                                      \
     X("keep_unclean_seconds", "gauge",                                                             \
       "Time since the oldest removal or erasure whose bytes may still be in this node's files, "   \
       "else 0.",                                                                                   \

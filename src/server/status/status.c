@@ -154,6 +154,7 @@ answer_status(struct node *node, struct read_job *job)
     hash_hex(bytes_make(node->view->digest.bytes, sizeof node->view->digest.bytes), digest);
     struct buf change = {0}, tools = {0};
     bool changes = members_describe_change(node, &change);
+    const int64_t doubted_time = engine_doubted_time(node->engine);
     const struct wire_status answer = {
         .cluster_id = bytes_text(node->identity->cluster_id),
         .node_id = node->identity->node_id,
@@ -169,6 +170,8 @@ answer_status(struct node *node, struct read_job *job)
         .store_count = sizes->count,
         .level = node->view->level,
         .time_ahead_ms = (uint64_t)engine_time_ahead_us(node->engine) / 1000,
+        .has_doubted_time = doubted_time != 0,
+        .doubted_time = doubted_time,
         .uptime_s = (uint64_t)(node_now_us(node) - node->started_us) / 1000000,
         .change = changes ? buf_bytes(&change) : BYTES_NONE,
         .older_tools = connections_older_tools(node, job->request, &tools),

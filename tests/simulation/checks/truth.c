@@ -9,6 +9,7 @@
 #include "common/assert.h"
 #include "common/limits.h"
 #include "faults/cuts.h"
+#include "faults/jumps.h"
 #include "faults/wrong.h"
 #include "machine/machine.h"
 #include "member.h"
@@ -193,6 +194,7 @@ check_commands(unsigned id, uint64_t index, struct bytes entry, uint32_t count)
         return;
     }
     check_time(id, index, header.time);
+    jumps_check_entry(index, &header);
     for (uint32_t i = 0; i < count; i++) {
         struct command command;
         arena_reset(&arena);

@@ -21,6 +21,7 @@ enum {
     TRIPS_MAX = 4096,
     /* Client numbers from this one upwards belong to distance_ask(). */
     CLIENT_DISTANCE = 1 << 20,
+    CLIENT_UNHEARD = CLIENT_DISTANCE - 1, /* Ignores its answers. */
 };
 
 /* -- The cluster ------------------------------------------------------------------------------- */

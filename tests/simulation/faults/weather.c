@@ -10,6 +10,7 @@
 #include "consensus/consensus.h"
 #include "events.h"
 #include "faults/changes.h"
+#include "faults/jumps.h"
 #include "faults/network.h"
 #include "ground.h"
 #include "media/media.h"
@@ -452,18 +453,7 @@ static void
 jump_wall_clocks(unsigned id)
 {
     if (climate.clocks_jump) {
-        int64_t seconds =
-            chance_permille(500) ? chance_between(-600, 600) : chance_between(-36000, 36000);
-        /* All clocks jump, as on hosts that were paused together. */
-        bool all = chance_permille(200);
-        truth_look_at_clocks();
-        for (unsigned other = 1; other <= members_count(); other++) {
-            if (all || other == id) {
-                member_jump_wall(other, seconds * 1000000);
-            }
-        }
-        story_add(all ? 0 : id, "%s jumps by %lld s",
-                  all ? "the clock of each member" : "its clock", (long long)seconds);
+        jumps_strike(id);
     }
 }
 
@@ -722,6 +712,9 @@ weather_mend(void)
     mend_network();
     member_set_deaths(0);
     clients_set_loss(0);
+    if (climate.clocks_jump) {
+        jumps_start_operator();
+    }
     for (unsigned id = 1; id <= members_count(); id++) {
         mend_disk(id);
         server_slow_state(id, 0, 0);

@@ -29,7 +29,7 @@ EXEMPT = {
         member promote, member demote, timeouts pause, timeouts resume, leader transfer""",
     "it writes a copy to the named place": "machine generate, backup create, backup download, member rebuild",
     "it deletes only a directory that it has created": "backup drill",
-    "it only advances a level or a test clock": "cluster upgrade, clock advance",
+    "it only advances a level or the time": "cluster upgrade, clock accept, clock advance",
 }
 SECRET = "hidden"  # In the URL and a header of settings_test.FULL.
 

@@ -38,6 +38,8 @@ RARE_KEYS |= {"kept.waits_for", "kept.waits_until"}
 RARE_KEYS.add("Migration.replaced")
 # This key needs a pause: see tests/system/orders/outage_test.py.
 RARE_KEYS.add("Status.timeouts_paused")
+# This key needs a wrong clock: see tests/system/members/clock_jumps_test.py.
+RARE_KEYS.add("Status.doubted_time")
 # This key needs a restore: see tests/system/storage/closed_test.py.
 RARE_KEYS.add("Status.closed")
 # This key needs a network address: see tests/system/members/network_access_test.py.

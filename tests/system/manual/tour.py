@@ -227,6 +227,7 @@ class Tour:
         self.show("cluster.connections", limit=1)
         self.show("timeouts.pause")
         self.show("timeouts.resume")
+        self.show("clock.accept", time=1767225600000000)
         self.show("cluster.open")
         self.show("cluster.upgrade")
         self.show("leader.transfer", to=1)

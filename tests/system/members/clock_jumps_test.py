@@ -1,12 +1,12 @@
 """
-Goal: a short jump of any number of clocks destroys nothing, and a host that boots with an old clock follows
-its first synchronization at once. The manual's advice works during a jump, and after one that has lasted.
+Goal: while the leader doubts the time, no order changes, operators can work, and the manual's advice ends the
+doubt. The simulator's run `--clocks` checks the rule itself under faults.
 Method: the test sets the wall clock and the uptime of each node.
 """
 
 import datetime
+import functools
 import os
-import ssl
 import time
 
 import harness
@@ -25,15 +25,17 @@ states: {OPEN: {timeout: {after: 1d, event: expire}}, PAID: {final: true}, EXPIR
 events: {pay: {from: OPEN, to: PAID}, expire: {from: OPEN, to: EXPIRED}}
 """
 EXCHANGE_MS = 1500  # Members exchange their clocks once a second.
+GUARD = "QUORDER_CLOCK_GUARD=1"  # cluster/local turns it off.
 
 
 class ClockTest(harness.Test):
     machines = (INVOICE, harness.TOGGLE)
-    ahead, uptime, setting = 0, DAY, ""
+    flags = ("--timeout-grace-ms", "0")
+    ahead, setting = 0, GUARD
 
     @classmethod
     def setUpClass(cls):
-        cls.clock = HostClock(cls.ahead, cls.uptime)
+        cls.clock = HostClock(cls.ahead)
         cls.addClassCleanup(cls.clock.close)
         cls.environment = f"{cls.clock.environment} {cls.setting}"
         super().setUpClass()
@@ -48,9 +50,18 @@ class ClockTest(harness.Test):
         self.call("order.create", id=order, machine="toggle")
         return round((self.call("order.get", id=order)["created_at"] / 1e6 - time.time()) / DAY)
 
-    def await_event(self, n, event, count=1):
-        eventually(lambda: self.cluster.log(n).read_text().count(f" clock_jump_{event} ") == count,
-                   what=f"clock_jump_{event} on node {n}")
+    def is_doubted(self):
+        return self.cluster.metric(self.cluster.leader(), "quorder_time_doubted") == 1
+
+    def await_doubt(self, expected=True):
+        eventually(lambda: self.is_doubted() == expected, what=f"a doubt of {expected}")
+
+    def accept(self, ahead, **options):
+        moment = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=ahead)
+        return self.ctl("clock", "accept", moment.strftime("%FT%H:%MZ"), **options)
+
+    def assert_refused(self, n, method, **params):
+        self.assertEqual(self.refused(301, self.cluster.call, n, method, **params).get("reason"), "clock")
 
     def jumps(self, n):
         return int(self.cluster.metric(n, "quorder_clock_jumps_total"))
@@ -66,47 +77,37 @@ class ClockTest(harness.Test):
 
 
 class ThreeMembers(ClockTest):
-    def test_only_a_lasting_jump_applies(self):
+    def test_a_year_applies_only_with_an_operator(self):
         clocks = {n: HostClock() for n in self.cluster.all()}
         for n, clock in clocks.items():
             self.addCleanup(clock.close)
-            self.cluster.run("restart", str(n), environment={"QUORDER_NODE_ENV": clock.environment})
+            variables = f"{clock.environment} {GUARD}"
+            self.cluster.run("restart", str(n), environment={"QUORDER_NODE_ENV": variables})
         self.create_invoices()
         leader = self.cluster.leader()
-        for nodes in [leader], self.cluster.others(leader), self.cluster.all():
-            self.check_short_jump({n: clocks[n] for n in nodes})
-        self.check_lasting_jump(clocks)
+        clocks[leader].set_ahead(YEAR)
+        eventually(lambda: self.jumps(leader) == 1, what="the jump")
+        self.cluster.outlast(leader, EXCHANGE_MS)
+        self.assertEqual(self.lead(), 0)
 
-    def jump(self, clocks):
-        """Returns the number of jumps of each node."""
-        counts = {n: self.jumps(n) + 1 for n in clocks}
         for clock in clocks.values():
             clock.set_ahead(YEAR)
-        for n, count in counts.items():
-            self.await_event(n, "ignored", count)
-        return counts
-
-    def check_short_jump(self, clocks):
-        counts = self.jump(clocks)
-        self.cluster.outlast(self.cluster.leader(), EXCHANGE_MS)
-        self.assertEqual(self.lead(), 0)
-        for n, clock in clocks.items():
-            clock.set_ahead(0)
-            self.await_event(n, "corrected", counts[n])
-            self.assertEqual(self.jumps(n), counts[n])
-        self.assert_intact()
-
-    def check_lasting_jump(self, clocks):
-        self.jump(clocks)
+        self.await_doubt()
+        follower = self.cluster.others(self.cluster.leader())[0]
+        self.assert_refused(follower, "order.create", id="x", machine="toggle")
         self.ctl("timeouts", "pause")
-        for n, clock in clocks.items():
-            clock.let_pass(SETTLE)
-            self.await_event(n, "accepted")
-        eventually(lambda: self.lead() == 365, what="the new time")
-        self.assertEqual(self.call("order.get", id="open")["state"], "OPEN")
+        self.ctl("leader", "transfer")
+        self.await_doubt()
+        self.assertIn("time in doubt", self.ctl("cluster", "status", "--check", status=1).stdout)
+        self.assert_intact()
+        self.assertIn("writes resume", self.accept(YEAR).stdout)
+        self.assertEqual(self.lead(), 365)
+
         for clock in clocks.values():
             clock.set_ahead(0)
+        self.check_warnings()
 
+    def check_warnings(self):
         def warns():
             done = self.ctl("cluster", "status", "--check", "-o", "json", status=None)
             return done.returncode == 0 and "and the cluster's time is 8760." in done.stderr
@@ -115,52 +116,114 @@ class ThreeMembers(ClockTest):
         eventually(lambda: "8760." in self.ctl("timeouts", "resume").stderr, what="a warning from resume")
 
 
-class LateSync(ClockTest):
+class WrongBoot(ClockTest, BackupTest):
     nodes = 1
-    ahead, uptime = -30 * DAY, 1
 
-    def test_the_right_time_applies_at_once(self):
-        self.assertEqual(self.lead(), -30)
-        self.clock.set_ahead(0)
-        for n in self.cluster.all():
-            self.await_event(n, "accepted")
-            self.assertEqual(self.jumps(n), 0)
-        eventually(lambda: self.lead() == 0, what="the right time")
+    def test_nothing_changes_until_the_clock_returns(self):
         self.create_invoices()
-        self.clock.let_pass(SETTLE)
-        self.cluster.outlast(self.cluster.leader(), EXCHANGE_MS)
+        self.call("order.create", id="erased", machine="invoice", attributes={"address": "Oak Street"})
+        self.call("order.transition", id="erased", event="pay")
+        self.call("consumer.put", name="mailer", from_seq=1)
+        lease = self.call("consumer.take", name="mailer", request_id="first")["lease"]
+        last = self.call("ping")["at"]
+        self.cluster.stop()
+        self.clock.set_ahead(YEAR)
+        self.cluster.start()
+        self.await_doubt()
+        self.check_refusals(lease)
+        self.check_operator_commands()
+        self.assertEqual(self.call("ping")["at"], last)
+        self.assertIn("more than an hour from your time", self.accept(0, status=1).stderr)
+        self.ctl("clock", "accept", "now", status=2)
+
+        self.clock.set_ahead(0)
+        self.await_doubt(False)
+        self.assertEqual(self.lead(), 0)
         self.assert_intact()
+        self.assertIn("nothing has changed", self.accept(YEAR).stdout)
+
+    def check_refusals(self, lease):
+        self.assert_refused(1, "order.transition", id="open", event="pay")
+        self.assert_refused(1, "order.take", machine="invoice", state="OPEN", event="pay")
+        self.assert_refused(1, "consumer.done", name="mailer", lease=lease)
+        self.assert_refused(1, "machine.put", source=INVOICE.replace("version: 1", "version: 2"))
+        done = self.ctl("--timeout", "1s", "order", "create", "x", "toggle", status=None)
+        self.assertIn("quorderctl clock accept", done.stderr)
+        self.assertEqual(self.cluster.ask_http(1, "/readyz")[0], 200)
+
+    def check_operator_commands(self):
+        self.call("keep.hold", name="audit")
+        self.call("keep.release", name="audit")
+        self.call("order.forget", id="erased", reason="on request")
+        self.assertFalse(self.call("order.get", id="erased")["attributes"])
+        self.ctl("backup", "create", self.place / "full.tar")
 
 
-class LateSyncOfThree(LateSync):
-    nodes = 3
+class Downtime(ClockTest, BackupTest):
+    nodes = 1
+    ahead = -40 * DAY
+
+    def restart_after(self, seconds):
+        self.cluster.stop()
+        self.clock.let_pass(seconds)
+        self.cluster.start()
+
+    def test_only_a_gap_of_a_week_needs_an_operator(self):
+        self.create_invoices()
+        self.ctl("backup", "create", self.place / "full.tar")
+        for days in 34, 28:  # Each start is followed by the daily entry.
+            self.restart_after(6 * DAY)
+            eventually(lambda days=days: round((time.time() - self.call("ping")["at"] / 1e6) / DAY) == days,
+                       what="the daily entry")
+        self.restart_after(28 * DAY)
+        self.await_doubt()
+        self.assertTrue(self.call("order.get", id="paid")["attributes"])
+        self.accept(0)
+        eventually(lambda: not self.call("order.get", id="paid")["attributes"], what="the erasure")
+
+        self.restored_seq(self.place / "full.tar")
+        self.swap_node(self.place / "restored")
+        self.assertEqual(self.lead(), 0)
+
+
+class PausedHost(ClockTest):
+    nodes = 1
+    ahead = -DAY
+
+    def test_a_small_jump_applies_after_ten_minutes(self):
+        self.clock.shifts[1] += DAY // 2  # A suspension, which is no jump.
+        self.clock.set_ahead(-DAY // 2)
+        self.cluster.outlast(1, EXCHANGE_MS)
+        self.assertFalse(self.is_doubted())
+        self.clock.set_ahead(0)
+        eventually(lambda: self.jumps(1) == 1, what="the jump")
+        self.assert_refused(1, "order.create", id="x", machine="toggle")
+        self.clock.let_pass(SETTLE)
+        self.await_doubt(False)
+        self.assertEqual((self.lead(), self.jumps(1)), (0, 1))
 
 
 class Secured(ClockTest):
+    make_cluster = staticmethod(functools.partial(harness.Cluster, options=("--secret",)))
     nodes = 1
+    ahead = -30 * DAY
 
-    def test_an_operator_can_pause_timeouts_during_a_jump(self):
-        certs, secret = self.cluster.directory / "certs", self.cluster.directory / "secret"
-        secret.touch(mode=0o600)
-        secret.write_text("a secret of the cluster\n")
+    def test_a_corrected_clock_admits_the_operator(self):
+        certs = self.cluster.directory / "certs"
         for words in ["ca", certs], ["make", certs, "node", "127.0.0.1"], ["make", certs, "ann"]:
             self.ctl("cert", *words)
-        self.cluster.restart(1, "--secret-file", str(secret), "--tls-cert-file", f"{certs}/node.pem",
-                             "--tls-key-file", f"{certs}/node.key", "--tls-client-ca-file", f"{certs}/ca.pem")
-        tls = ("--ca-file", certs / "ca.pem", "--cert-file", certs / "ann.pem",
-               "--key-file", certs / "ann.key")
-        self.ctl("--secret-file", secret, "access", "put", "ann", "--may", "admin")
-        self.ctl("--secret-file", secret, "access", "on")
-        harness.Connection.tls = ssl.create_default_context(cafile=certs / "ca.pem")
-        harness.Connection.tls.load_cert_chain(certs / "ann.pem", certs / "ann.key")
-        self.addCleanup(setattr, harness.Connection, "tls", None)
-        with self.cluster.connect(1) as connection:
-            connection.call("hello")
-            self.clock.set_ahead(2 * YEAR)
-            self.await_event(1, "ignored")
-            self.ctl(*tls, "--secret-file", secret, "timeouts", "pause")
-            self.ctl("--secret-file", secret, "timeouts", "resume", env=self.clock.variables)
-            connection.call("hello")
+        self.cluster.restart(1, "--tls-cert-file", f"{certs}/node.pem", "--tls-key-file", f"{certs}/node.key",
+                             "--tls-client-ca-file", f"{certs}/ca.pem")
+        self.clock.set_ahead(0)
+        self.await_doubt()
+        root = ("--ca-file", certs / "ca.pem", "--cert-file", certs / "ann.pem",
+                "--key-file", certs / "ann.key", "--secret-file", self.cluster.directory / "secret")
+        self.ctl(*root, "access", "put", "ann", "--may", "admin")
+        self.ctl(*root, "access", "on")
+        now = datetime.datetime.now(datetime.UTC).strftime("%FT%TZ")
+        self.assertIn("operate", self.ctl(*root[:6], "clock", "accept", now, status=None).stderr)
+        self.assertIn("writes resume", self.ctl(*root, "clock", "accept", now).stdout)
+        self.assertIn("clock.accept", self.ctl(*root, "audit", "list").stdout)
 
 
 class Rewind(ClockTest, BackupTest):

@@ -606,6 +606,19 @@ tests:
           - {labels: '{alertname="QuorderBackupClockJumped"}', value: 1}
       - {expr: 'ALERTS{alertname=~".*ClockJumped"}', eval_time: 26m}
 
+  - name: a leader doubts the time for three minutes
+    interval: 30s
+    input_series:
+      - {series: 'quorder_time_doubted{job="quorder", instance="a"}', values: '0x9 1x5 0x9'}
+      - {series: 'quorder_time_doubted{job="quorder", instance="b"}', values: '0x25'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="QuorderTimeDoubted"}', eval_time: 4m30s}
+      - expr: 'count by (instance) (ALERTS{alertname="QuorderTimeDoubted", alertstate="firing"})'
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{instance="a"}', value: 1}
+      - {expr: 'ALERTS{alertname="QuorderTimeDoubted"}', eval_time: 8m}
+
   - name: the advice for a cluster's time that is ahead depends on the lead
     interval: 1m
     input_series:

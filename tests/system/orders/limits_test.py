@@ -304,6 +304,8 @@ class Methods(LimitsTest):
                 params["request"] = 0
             case "member", "change":  # It never names a valid address, so the node contacts no host.
                 params |= {"action": "promote", "id": 99}
+            case "clock", "accept":
+                params["time"] = 0
             case "test", "fault":
                 params["next"] = "unavailable"
         return params

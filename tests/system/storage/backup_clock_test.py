@@ -69,6 +69,17 @@ class BackupClock(BackupTest):
             self.assertIn("accepted", self.log.read_text())
             self.assertFalse(first.exists())
 
+    def test_a_doubt_of_the_time_repeats_no_full_backup(self):
+        self.clock.set_ahead(YEAR)
+        variables = f"{self.clock.environment} QUORDER_CLOCK_GUARD=1"
+        self.cluster.run("restart", "1", environment={"QUORDER_NODE_ENV": variables})
+        self.addCleanup(self.cluster.run, "restart", "1", environment={"QUORDER_NODE_ENV": ""})
+        with self.follow("--keep", "9", program=self.program):
+            eventually(self.full_backups, what="the first full backup")
+            for _ in range(4):
+                self.await_rounds()
+            self.assertEqual(len(self.full_backups()), 1)
+
     def test_a_jump_back_adds_no_full_backup(self):
         with self.follow("--keep", "2", "--copy", "true", program=self.program):
             self.await_backup()

@@ -100,12 +100,28 @@ a_suspension_is_no_jump(void **state)
     assert_int_equal(guard.offset_us, BOOTED_US);
 }
 
+static void
+a_strict_guard_accepts_only_a_settled_week(void **state)
+{
+    (void)state;
+    for (int64_t days = 7; days <= 8; days++) {
+        struct clock_guard guard = clock_guard_make(BOOTED_US, 0);
+        guard.is_strict = true;
+        for (int64_t uptime_us = 0; uptime_us <= 3 * CLOCK_SETTLE_US; uptime_us += SECOND_US) {
+            (void)clock_guard_update(&guard, BOOTED_US + uptime_us + days * DAY * SECOND_US,
+                                     uptime_us);
+            assert_int_equal(guard.state == CLOCK_AHEAD, days == 8 || uptime_us < CLOCK_SETTLE_US);
+        }
+    }
+}
+
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(follows_only_lasting_jumps),
         cmocka_unit_test(a_suspension_is_no_jump),
+        cmocka_unit_test(a_strict_guard_accepts_only_a_settled_week),
     };
     return cmocka_run_group_tests_name("common/clock_guard", tests, NULL, NULL);
 }

@@ -329,7 +329,9 @@ run_backup_create(struct ctl *ctl)
 {
     const char *path = ctl->arguments[0];
     struct backup_fetch fetch;
-    (void)clock_guard_start(NULL); /* The file's name has the time at the end of the transfer. */
+    if (clock_guard_is_wanted("quorderctl")) {
+        clock_guard_start(NULL); /* The file's name has the time at the end of the transfer. */
+    }
     int status = ctl_check_node(ctl);
     if (status != EXIT_OK) {
         return status;

@@ -27,9 +27,8 @@ print_jump(enum clock_event event, int64_t ahead_us)
 void
 jumps_watch(void)
 {
-    if (!clock_guard_start(print_jump)) {
-        fputs("quorderctl: warning: ignoring " CLOCK_GUARD_VARIABLE ", which must be 0 or 1.\n",
-              stderr);
+    if (clock_guard_is_wanted("quorderctl")) {
+        clock_guard_start(print_jump);
     }
 }
 

@@ -17,6 +17,7 @@
 #include "children.h"
 #include "common/clock.h"
 #include "common/clock_guard.h"
+#include "tools/results.h"
 
 /* A continuous backup consists of *states*, which are snapshots of the cluster's data, and the log
  * between them (keep.h). A new state is due when the log since the newest state has more bytes than
@@ -28,7 +29,7 @@
  * has cleaned its files. But each cleaning adds entries to the log, so a clean state follows even
  * in an idle cluster. */
 #define LOG_BYTES_MAX (INT64_C(256) * 1024 * 1024)
-enum { RETRY_US = 10000000, UNFINISHED_S = 3600 };
+enum { RETRY_US = 10000000, UNFINISHED_S = 3600, STATUS_DEADLINE_MS = 2000 };
 /* If the cluster's clock is far behind, as in tests, each new state is already too old. */
 enum { PERIODIC_PAUSE_US = 5000000 };
 enum { SCRUB_US = 10000000 };
@@ -67,6 +68,17 @@ keep_choose_policy(struct keep *keep)
 
 /* -- Creating states ------------------------------------------------------------------------- */
 
+/* During a doubt of the time, each new state would have the same old time, and be due again. */
+static bool
+leader_doubts_time(const struct keep *keep)
+{
+    struct qo_request request = {.method = QO_METHOD_STATUS, .deadline_ms = STATUS_DEADLINE_MS};
+    struct qo_result *status = qo_call(keep->ctl->client, &request);
+    bool doubts = status != NULL && integer_of_key(status, "doubted_time") != 0;
+    qo_result_free(status);
+    return doubts;
+}
+
 static bool
 is_period_over(const struct keep *keep, const struct segment *segment)
 {
@@ -80,7 +92,7 @@ is_period_over(const struct keep *keep, const struct segment *segment)
     bool may_expire = copy_is_enabled(keep->ctl->copy) &&
                       llabs(now_us - result->state_written_us) > keep->period_us &&
                       llabs(now_us - keep->created_us) > keep->period_us;
-    return is_old || may_expire;
+    return (is_old && !leader_doubts_time(keep)) || may_expire;
 }
 
 static bool

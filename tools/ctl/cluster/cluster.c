@@ -15,6 +15,7 @@
 #include "common/clock.h"
 #include "common/clock_guard.h"
 #include "common/level.h"
+#include "common/times.h"
 #include "consumers/consumers.h"
 #include "tools/json.h"
 #include "tools/results.h"
@@ -89,17 +90,41 @@ is_below_floor(const json_t *answer)
            json_integer_at(json_object_get(answer, "digest"), "index") != 0;
 }
 
+/* Marks the cluster as unhealthy. The caller then appends the problem. */
 static void
-add_low_level(struct status *status)
+begin_problem(struct status *status)
 {
     if (status->is_healthy) {
         buf_clear(&status->health);
+    } else {
+        buf_format(&status->health, "; ");
     }
-    buf_format(&status->health,
-               "%slevel too low: nodes of this release serve no clients below level %d; upgrade "
-               "the remaining members, or run `cluster upgrade` if the others run 0.9.0",
-               status->is_healthy ? "" : "; ", (int)LEVEL_FLOOR);
     status->is_healthy = false;
+}
+
+static void
+add_low_level(struct status *status)
+{
+    begin_problem(status);
+    buf_format(&status->health,
+               "level too low: nodes of this release serve no clients below level %d; upgrade "
+               "the remaining members, or run `cluster upgrade` if the others run 0.9.0",
+               (int)LEVEL_FLOOR);
+}
+
+static void
+add_doubt(struct status *status)
+{
+    json_int_t time_us = json_integer_at(status->newest, "doubted_time");
+    if (time_us != 0) {
+        char text[TIME_TEXT_SIZE];
+        time_to_short_text(time_us - time_us % 1000000, text);
+        begin_problem(status);
+        buf_format(&status->health,
+                   "time in doubt: the clocks show %s, and no order changes until you correct "
+                   "them, or run `clock accept`",
+                   text);
+    }
 }
 
 /* Stopped consumers and paused timeouts do not make a cluster unhealthy, because the check after a
@@ -118,6 +143,7 @@ describe_health(struct ctl *ctl, json_t *answers, struct status *status)
         status->is_healthy = false;
     }
     add_differences(answers, status);
+    add_doubt(status);
     if (is_below_floor(status->newest)) {
         add_low_level(status);
         return;

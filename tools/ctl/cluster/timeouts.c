@@ -1,4 +1,4 @@
-/* The commands `timeouts pause` and `timeouts resume`. Thread: main. */
+/* The commands `timeouts pause`, `timeouts resume` and `clock accept`. Thread: main. */
 #include <stdio.h>
 
 #include "calls.h"
@@ -7,12 +7,14 @@
 #include "client/leader.h"
 #include "commands.h"
 #include "common/clock_guard.h"
+#include "common/moment.h"
 #include "tools/results.h"
 
+/* Frees the request. */
 static int
-change_pause(struct ctl *ctl, const char *method, const char *if_changed, const char *if_unchanged)
+send_change(struct ctl *ctl, struct qo_request *request, const char *if_changed,
+            const char *if_unchanged)
 {
-    struct qo_request *request = qo_request_new(method, QO_EFFECT_WRITE);
     struct qo_result *result = ctl_call(ctl, request);
     int status = ctl_check_result(ctl, result);
     if (status == EXIT_OK) {
@@ -34,10 +36,10 @@ change_pause(struct ctl *ctl, const char *method, const char *if_changed, const 
 int
 run_timeouts_pause(struct ctl *ctl)
 {
-    return change_pause(ctl, "timeouts.pause",
-                        "All timeouts are paused until `quorderctl timeouts resume`, and so are "
-                        "`keep` and `forget`.",
-                        "All timeouts are already paused; nothing has changed.");
+    return send_change(ctl, qo_request_new("timeouts.pause", QO_EFFECT_WRITE),
+                       "All timeouts are paused until `quorderctl timeouts resume`, and so are "
+                       "`keep` and `forget`.",
+                       "All timeouts are already paused; nothing has changed.");
 }
 
 /* Only the leader knows the lead. A cluster can run with one for years, so this is no refusal. */
@@ -62,12 +64,30 @@ int
 run_timeouts_resume(struct ctl *ctl)
 {
     int status =
-        change_pause(ctl, "timeouts.resume",
-                     "The timeouts have resumed. Overdue ones fire now, or after the delay that "
-                     "follows an outage.",
-                     "The timeouts are not paused; nothing has changed.");
+        send_change(ctl, qo_request_new("timeouts.resume", QO_EFFECT_WRITE),
+                    "The timeouts have resumed. Overdue ones fire now, or after the delay that "
+                    "follows an outage.",
+                    "The timeouts are not paused; nothing has changed.");
     if (status == EXIT_OK) {
         warn_of_time_ahead(ctl);
     }
     return status;
+}
+
+/* A word such as `now` is not accepted, because this host's clock may be wrong too. */
+int
+run_clock_accept(struct ctl *ctl)
+{
+    int64_t time_us;
+    if (!moment_read(ctl->arguments[0], &time_us)) {
+        fprintf(stderr, "quorderctl: '%s' is not a time such as 2026-01-01T09:30Z\n",
+                ctl->arguments[0]);
+        return EXIT_USAGE;
+    }
+    struct qo_request *request = qo_request_new("clock.accept", QO_EFFECT_WRITE);
+    (void)qo_request_set_integer(request, "time", time_us);
+    return send_change(
+        ctl, request,
+        "The time is accepted, and writes resume. Overdue timeouts fire after the grace period.",
+        "The leader does not doubt the time; nothing has changed.");
 }

@@ -15,7 +15,8 @@
             [jepsen.os.debian :as debian]
             [jepsen.quorder [local :as local]
                             [rpc :as rpc]]
-            [jepsen.quorder.models.node-log :as node-log])
+            [jepsen.quorder.models [clocks :as clocks]
+                                   [node-log :as node-log]])
   (:import (clojure.lang ExceptionInfo)))
 
 (def packages
@@ -109,8 +110,8 @@
   "Returns the names of the libraries that these faults need."
   [faults]
   (cond-> []
-    (:lost-writes faults) (conj "lost_writes")
-    (:clock faults)       (conj "wrong_clock")))
+    (:lost-writes faults)        (conj "lost_writes")
+    (some faults [:clock :jump]) (conj "wrong_clock")))
 
 (defn- environment
   "Returns the environment of the node's process, as arguments for env(1)."
@@ -122,7 +123,7 @@
   "Sets the node's clock `ahead-s` seconds ahead, while it runs. The file keeps its size, because the node has
   memory-mapped it."
   [node ahead-s]
-  (c/exec :bash :-c (format "echo -n %+04d | dd of=%s conv=notrunc status=none" ahead-s (clock node))))
+  (c/exec :bash :-c (format "echo -n %s | dd of=%s conv=notrunc status=none" (clocks/text ahead-s) (clock node))))
 
 (def held-ms
   "How long the writes to the Raft log are held back before a kill. Nodes that are killed together do not end

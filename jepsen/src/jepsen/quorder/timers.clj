@@ -38,7 +38,8 @@
       :history
       (rpc/complete op :read
         (assoc op :type :ok
-               :value (assoc value :events (rpc/history! (first nodes) {:id (id (:order value))}))))
+               :value (assoc value :events (rpc/history! (first nodes) {:id (id (:order value))})
+                                   :read-at (* 1000 (System/currentTimeMillis)))))
 
       (rpc/complete op :write
         (let [{:keys [order note last-moment]} value]

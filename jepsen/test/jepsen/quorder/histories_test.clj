@@ -7,6 +7,7 @@
             [jepsen.quorder.linearizable :as linearizable]
             [jepsen.quorder.models [append :as append]
                                    [bank :as bank]
+                                   [clocks :as clocks]
                                    [feed :as feed]
                                    [final :as final]
                                    [once :as once]
@@ -47,6 +48,17 @@
         (is (true? (:valid? (final/judge history)))))
       (testing "without any answer"
         (is (= :unknown (:valid? (judge (filter #(= :invoke (:type %)) history)))))))))
+
+(deftest timers-that-have-followed-a-wrong-clock
+  (let [history (history "valid" "timers")
+        last-at (apply max (map :at (mapcat (comp :events :value) history)))
+        read-at (fn [at] (timers/judge (map #(cond-> % (= :history (:f %)) (assoc-in [:value :read-at] at)) history)))]
+    (is (true? (:valid? (read-at last-at))))
+    (is (= #{:from-the-future} (set (map :fault (:wrong (read-at (- last-at (* clocks/hour-s 1000000))))))))))
+
+(deftest wrong-clocks
+  (is (= ["-004" "+000" "+03h" "+01y"] (map clocks/text (into [-4 0] (clocks/jumps #{:jump :pause})))))
+  (is (= [clocks/year-s] (clocks/jumps #{:jump :kill}))))
 
 (deftest appends-that-were-not-read-again
   (let [appends (for [k [1 2]] {:type :ok, :value [[:append k 7]]})

@@ -277,6 +277,8 @@ void entry_end(struct buf *buf, const struct entry_header *header);
 
 struct arena;
 
+/* Reads the header without checking the rest. Returns false if the bytes have no header. */
+bool entry_peek(struct bytes entry, struct entry_header *header_out);
 /* Checks length and checksum and reads the header. Returns false if the bytes are not an entry. The
  * caller must check the level before it reads the commands. */
 bool entry_open(struct bytes entry, struct entry_header *header_out, struct cursor *commands_out);

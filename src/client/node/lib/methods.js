@@ -63,6 +63,7 @@ const METHODS = new Map([
   ['cluster.open', ['write', 'idempotent']],
   ['timeouts.pause', ['write', 'none']],
   ['timeouts.resume', ['write', 'none']],
+  ['clock.accept', ['write', 'idempotent']],
   ['member.change', ['write', 'none']],
   ['member.join', ['write', 'none']],
   ['leader.transfer', ['write', 'none']],

@@ -217,14 +217,14 @@ class NotLeader(Failed):
 
 
 class Unavailable(Failed):
-    """The cluster has no leader or no majority, or is closed. Nothing was proposed."""
+    """The cluster has no leader or no majority, is closed, or doubts the time. Nothing was proposed."""
 
     number, code = 301, "unavailable"
     # details.get("retry_after_ms"): How long to wait before a retry.
     # details.get("reason"): `closed` after a restore or a recovery, until `quorderctl cluster open`;
     # `upgrading` until a cluster of an older release has reached the lowest level that this node serves;
-    # `scanning` if `order.take` has not finished searching its queue; `indexing` if `order.forget` needs an
-    # index that is still being built.
+    # `clock` while the leader doubts the time; `scanning` if `order.take` has not finished searching its
+    # queue; `indexing` if `order.forget` needs an index that is still being built.
 
 
 class Timeout(Failed):

@@ -199,6 +199,8 @@ class Status(Record):
     # How far the cluster's time, as recorded in the log, is ahead of the clocks of a majority of members; 0
     # except on the leader.
     time_ahead_ms: int
+    # Only on a leader that doubts the time: the time that the clocks of a majority show.
+    doubted_time: int | None
     # Only on the leader: the pending `member.change`. Keys: action, id, address, client.
     change: dict[str, Any] | None
     # Up to 32 gateways and relays of earlier releases that are connected to this node. Needs the `operate`
@@ -208,7 +210,7 @@ class Status(Record):
     closed: str | None  # While the cluster is closed after a restore or a recovery: the id of the closure.
     # True while this node listens on a network address without access control; otherwise missing.
     insecure: bool | None
-    may_lack = frozenset({"change", "older_tools", "timeouts_paused", "closed", "insecure"})
+    may_lack = frozenset({"doubted_time", "change", "older_tools", "timeouts_paused", "closed", "insecure"})
 
 
 class Consumer(Record):

@@ -1,7 +1,7 @@
 /*
- * clock_guard: the wall clock, for decisions that cannot be undone. It ignores a forward jump of
- * more than CLOCK_JUMP_US until the jump has lasted CLOCK_SETTLE_US
- * (decisions/0039-clock-jumps.md).
+ * clock_guard: detects a forward jump of the wall clock by more than CLOCK_JUMP_US, and accepts it
+ * once it has lasted CLOCK_SETTLE_US (decisions/0039-clock-jumps.md). Members only report such a
+ * jump (engine/doubt.h). The backup commands ignore it, and use the *guarded time*.
  *
  * The guard watches the *offset*: the wall clock minus the host's uptime. The offset changes only
  * when the wall clock is set. The *baseline* follows the offset as far as a change has lasted for a
@@ -21,6 +21,7 @@
 
 #define CLOCK_JUMP_US (INT64_C(3600) * 1000000)
 #define CLOCK_SETTLE_US (INT64_C(600) * 1000000)
+#define CLOCK_GAP_US (INT64_C(7) * 86400 * 1000000)
 #define CLOCK_GUARD_VARIABLE "QUORDER_CLOCK_GUARD"
 
 enum clock_state {
@@ -36,15 +37,17 @@ enum clock_event {
     CLOCK_JUMP_ACCEPTED, /* It has lasted, or the host has just booted. */
 };
 
-/* -- The guard of this process ----------------------------------------------------------------- */
+/* Returns false if CLOCK_GUARD_VARIABLE is 0. Warns on standard error if it is neither 0 nor 1. */
+bool clock_guard_is_wanted(const char *program);
+
+/* -- The guarded time of this process ---------------------------------------------------------- */
 
 /* Called on any thread that reads the clock. `ahead_us` is the size of the jump. */
 typedef void (*clock_event_fn)(enum clock_event event, int64_t ahead_us);
 
-/* Takes the current time as the baseline, unless CLOCK_GUARD_VARIABLE is 0. Returns false if the
- * variable is neither 0 nor 1; the guard is then on. `on_event` may be NULL. Call it at most once,
- * before other threads start. Without this call, the guard is off. */
-bool clock_guard_start(clock_event_fn on_event);
+/* Takes the current time as the baseline. `on_event` may be NULL. Call it at most once, before
+ * other threads start. Without this call, the guard is off. */
+void clock_guard_start(clock_event_fn on_event);
 /* Compares the clocks. Call it every few seconds or more often, so that the baseline follows. */
 enum clock_state clock_guard_poll(void);
 /* Like clock_wall_us(), and as fast. While a jump is ignored, continues from the time before it. */
@@ -55,6 +58,7 @@ uint64_t clock_guard_jumps(void);
 /* -- The algorithm, without clocks or locks ---------------------------------------------------- */
 
 struct clock_guard {
+    bool is_strict; /* Accepts no jump early after a boot, and none above CLOCK_GAP_US at all. */
     enum clock_state state;
     int64_t baseline_us;
     int64_t offset_us; /* The offset in use: the guarded time is the uptime plus this. */

@@ -27,11 +27,12 @@ struct host {
     /* Updates the cached value of now_ms(). Call it if the loop has spent a long time on the
      * current event. */
     void (*freshen)(void *context);
-    /* Returns the current time in microseconds since the Unix epoch. May jump, but the real host
-     * ignores a large forward jump at first (common/clock_guard.h). */
+    /* Returns the current time in microseconds since the Unix epoch. May jump. */
     int64_t (*wall_us)(void *context);
     /* Reads the same clock as now_ms(), but without the cache and in microseconds. */
     int64_t (*monotonic_us)(void *context);
+    /* Like monotonic_us(), but continues while the host is suspended. */
+    int64_t (*uptime_us)(void *context);
     /* Returns a random number in [min, max), uniform and independent of other nodes. */
     int (*chance)(void *context, int min, int max);
     /* Calls `ticked` every `every_ms`. Ticks that were missed during a long pause are not made up

@@ -86,6 +86,8 @@ struct engine_read {
     struct list_link link;
 };
 
+#define ENGINE_REASON_CLOCK "clock" /* For `unavailable`: the leader doubts the time. */
+
 struct engine_failure {
     enum qo_error error;
     uint32_t retry_after_ms; /* 0 if a retry would not help. */
@@ -174,6 +176,7 @@ struct engine_options {
     uint64_t queue_bytes;
     struct engine_paused paused;
     uint32_t timeout_grace_ms; /* The longest grace period after an outage (engine/grace.h). */
+    bool trusts_clocks;        /* Never doubts the time (doubt.h). For development and tests. */
     uint8_t floor;             /* LEVEL_FLOOR (floor.h). The simulator's old members have less. */
 };
 
@@ -219,9 +222,15 @@ int64_t engine_now_us(const struct engine *engine);
 
 /* Returns the timestamp that a new log entry would get now. A follower can only estimate it: it
  * returns the latest time that the clocks of a majority of the voters have reached. If too few of
- * these clocks are known, or the last executed entry has a later timestamp, the follower returns
- * the timestamp of that entry. */
+ * these clocks are known, their time is doubtful, or the last executed entry has a later timestamp,
+ * the follower returns the timestamp of that entry. */
 int64_t engine_time(struct engine *engine);
+
+/* Returns the time of a majority's clocks if this node leads and doubts it (doubt.h), or else 0. */
+int64_t engine_doubted_time(struct engine *engine);
+/* Ends the doubt of a result of engine_doubted_time(). The caller must then write an entry, from
+ * which the other members learn the time. */
+void engine_accept_time(struct engine *engine, int64_t time_us);
 
 /* The members as the replicated state describes them. */
 const struct store_members *engine_members(const struct engine *engine);
@@ -249,6 +258,7 @@ struct engine_counts {
     uint32_t timers_due;      /* Timeouts that are due and not yet executed. */
     /* Recorded on every member: the lookups of orders that hit or missed the cache. */
     uint64_t cache_hits, cache_misses;
+    uint64_t clock_jumps; /* Forward jumps of this member's clock. */
 };
 const struct engine_counts *engine_counts(const struct engine *engine);
 /* Returns how many operations this node has proposed, by machine, event and result. The counts

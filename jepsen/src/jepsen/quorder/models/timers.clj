@@ -2,11 +2,16 @@
   "Checks that a timer fires once, never early, and not after its order has changed its state.
 
   An order is armed while a timer runs for it. The check follows the history of each order: a timer may only
-  fire for an armed order, and at the end, when all timers have had time to fire, no order may be armed.")
+  fire for an armed order, and at the end, when all timers have had time to fire, no order may be armed. No event
+  may have a time from the future, because a cluster that has followed a wrong clock fires its timers early.")
 
 (def after-us
   "The timeout of each state, as in resources/machines/jepsen-timer.yaml."
   {"SHORT" 500000, "LONG" 3000000})
+
+(def skew-us
+  "How far the cluster's time may be ahead of the control node's clock."
+  60000000)
 
 (defn- replay
   "Checks the events of one order. Returns a map: :late lists how many ms after its deadline each timer fired,
@@ -39,6 +44,9 @@
         wrong     (concat (mapcat :wrong (vals replays))
                           (for [[order {:keys [deadline]}] replays :when deadline]
                             {:fault :never-fired, :order order, :deadline deadline})
+                          (for [{:keys [events read-at]} (map :value done) :when read-at
+                                event events :when (< (+ read-at skew-us) (:at event))]
+                            {:fault :from-the-future, :event event})
                           (for [receipt (keep (comp :got :value) done)
                                 :when (not (effects (effect receipt)))]
                             {:fault :receipt-is-no-event, :receipt receipt}))]

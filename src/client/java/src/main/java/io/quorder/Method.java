@@ -79,6 +79,7 @@ record Method(Kind kind, Repeat repeat) {
     add("cluster.open", Kind.WRITE, Repeat.IDEMPOTENT);
     add("timeouts.pause", Kind.WRITE, Repeat.NONE);
     add("timeouts.resume", Kind.WRITE, Repeat.NONE);
+    add("clock.accept", Kind.WRITE, Repeat.IDEMPOTENT);
     add("member.change", Kind.WRITE, Repeat.NONE);
     add("member.join", Kind.WRITE, Repeat.NONE);
     add("leader.transfer", Kind.WRITE, Repeat.NONE);

@@ -3,6 +3,7 @@
 package io.quorder;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
@@ -74,6 +75,15 @@ public record Status(
   public Duration timeAhead() {
     Fields from = new Fields(fields);
     return from.duration("time_ahead_ms");
+  }
+
+  /**
+   * Only on a leader that doubts the time: the time that the clocks of a majority show. If it is
+   * missing: null.
+   */
+  public Instant doubtedTime() {
+    Fields from = new Fields(fields);
+    return from.time("doubted_time");
   }
 
   /** Only on the leader: the pending {@code member.change}. If it is missing: null. */

@@ -4,7 +4,9 @@ package io.quorder;
 
 import java.time.Duration;
 
-/** The cluster has no leader or no majority, or is closed. Nothing was proposed. */
+/**
+ * The cluster has no leader or no majority, is closed, or doubts the time. Nothing was proposed.
+ */
 public final class UnavailableException extends FailedException {
   private static final long serialVersionUID = 1L;
 
@@ -20,9 +22,9 @@ public final class UnavailableException extends FailedException {
   /**
    * {@code closed} after a restore or a recovery, until {@code quorderctl cluster open}; {@code
    * upgrading} until a cluster of an older release has reached the lowest level that this node
-   * serves; {@code scanning} if {@code order.take} has not finished searching its queue; {@code
-   * indexing} if {@code order.forget} needs an index that is still being built. If it is missing:
-   * null.
+   * serves; {@code clock} while the leader doubts the time; {@code scanning} if {@code order.take}
+   * has not finished searching its queue; {@code indexing} if {@code order.forget} needs an index
+   * that is still being built. If it is missing: null.
    */
   public String reason() {
     return fields().string("reason");

@@ -354,6 +354,10 @@ run_restore(int count, char **values)
                           why);
             return EXIT_NEEDS_CONSENT;
         }
+        if (strstr(why, HISTORY_NEEDS_CHOICE) == why) {
+            (void)fprintf(stderr, "quorderd: %s.\n", why);
+            return EXIT_NEEDS_CONSENT;
+        }
         exit_with_reason(differs ? FATAL_DIGEST : FATAL_DIRECTORY, why);
     }
     return 0;

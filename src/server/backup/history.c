@@ -90,54 +90,66 @@ has_conflict(struct series *series, uint64_t epoch)
     return is_found;
 }
 
+/* Prints the epochs of each directory that has an overlap. Returns whether there is one. */
 static bool
-ask_for_choice(struct series *series, char *why_out)
-{
-    rivals_print(series, "quorderd");
-    (void)snprintf(why_out, ARCHIVE_WHY_MAX,
-                   "nothing was restored. Name the epochs of all staging copies with "
-                   "`--staging-epochs EPOCH,...`, to ignore their orders, erasures and "
-                   "revocations. If there is no copy, because a real cluster ran on after it was "
-                   "replaced, use `--staging-epochs none`. If the point to restore is then in one "
-                   "of two overlapping epochs, also name that one with `--epoch EPOCH`");
-    return false;
-}
-
-static bool
-check_successors(const struct history_choice *choice, const struct series *series, char *why_out)
+print_overlaps(const struct history_choice *choice, struct series *own)
 {
     struct successors successors;
-    bool is_valid = true;
-    open_successors(choice, series, &successors);
-    for (size_t i = 0; i < successors.count && is_valid; i++) {
-        is_valid =
-            !has_conflict(&successors.items[i], 0) || ask_for_choice(&successors.items[i], why_out);
+    bool is_found = false;
+    open_successors(choice, own, &successors);
+    for (size_t i = 0; i <= successors.count; i++) {
+        struct series *series = i == 0 ? own : &successors.items[i - 1];
+        history_hide_staging(choice, series);
+        if (has_conflict(series, 0)) {
+            rivals_print(series, "quorderd");
+            is_found = true;
+        }
     }
     successors_close(&successors);
-    return is_valid;
+    return is_found;
+}
+
+static const char *
+find_problem(const struct history_choice *choice, struct series *all, uint64_t start,
+             bool is_closed)
+{
+    const bool is_contested = has_conflict(all, start);
+    if (choice->epoch != 0 && choice->epoch != start) {
+        return "--until is not in that --epoch: omit --epoch, or name the epoch that has this "
+               "point";
+    }
+    if (is_closed && choice->epoch != 0 && !is_contested && series_next_epoch(all, start) != 0) {
+        return "no other epoch overlaps that --epoch. If the later ones are staging copies, name "
+               "them with "
+               "--staging-epochs. To rewind the real cluster, use --until";
+    }
+    const bool is_undecided =
+        (is_contested && choice->epoch == 0) || (is_closed && !choice->accepts_overlap);
+    if (is_undecided && print_overlaps(choice, all)) {
+        return HISTORY_NEEDS_CHOICE
+            " Name the epochs of all staging copies with `--staging-epochs EPOCH,...`, "
+            "to ignore their orders, erasures and revocations. If a real cluster ran on after it "
+            "was replaced, "
+            "add `--accept overlap`. If the point to restore is then in one of two overlapping "
+            "epochs, "
+            "also name that one with `--epoch EPOCH`";
+    }
+    return NULL;
 }
 
 bool
 history_check(const struct history_choice *choice, const char *directory, uint64_t start,
               bool is_closed, char *why_out)
 {
-    if (choice->epoch != 0 && choice->epoch != start) {
-        (void)snprintf(why_out, ARCHIVE_WHY_MAX,
-                       "nothing was restored: --until is not in epoch %" PRIu32
-                       ". Omit --epoch, or name the epoch that has this point",
-                       choice->epoch);
-        return false;
-    }
     struct series all; /* Unlike the restore's own series, it has the epochs after --epoch. */
     if (!series_open_with_omitted(directory, &all, why_out)) {
         return false;
     }
     history_hide_staging(choice, &all);
-    bool needs_epoch = choice->epoch == 0 && has_conflict(&all, start);
-    bool needs_staging = is_closed && !choice->has_staging && has_conflict(&all, 0);
-    bool is_valid = needs_epoch || needs_staging
-                        ? ask_for_choice(&all, why_out)
-                        : choice->has_staging || check_successors(choice, &all, why_out);
+    const char *problem = find_problem(choice, &all, start, is_closed);
     series_close(&all);
-    return is_valid;
+    if (problem != NULL) {
+        (void)snprintf(why_out, ARCHIVE_WHY_MAX, "%s", problem);
+    }
+    return problem == NULL;
 }

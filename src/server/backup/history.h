@@ -14,10 +14,13 @@
 
 enum { HISTORY_STAGING_MAX = 32 };
 
+/* Begins the reason if the operator must choose. */
+#define HISTORY_NEEDS_CHOICE "nothing was restored."
+
 struct history_choice {
     uint32_t epoch;         /* The value of --epoch, or 0. */
     const char *successors; /* The value of --successor, or NULL. */
-    bool has_staging;       /* --staging-epochs was given, possibly as `none`. */
+    bool accepts_overlap;
     uint32_t staging[HISTORY_STAGING_MAX], staging_count;
 };
 
@@ -27,8 +30,8 @@ void history_hide_staging(const struct history_choice *choice, struct series *se
 bool history_open(const struct history_choice *choice, const char *directory,
                   struct series *series_out, char *why_out);
 /* Checks that `choice` allows a restore from the epoch `start`. If that overlaps another, --epoch
- * must name it. If the restore `is_closed`, any overlap needs --staging-epochs, because its report
- * reads all epochs. Prints the epochs if an option is missing. */
+ * must name it. If the restore `is_closed`, every overlap of real epochs needs consent, because its
+ * report reads them all. Prints the epochs if an option is missing. */
 bool history_check(const struct history_choice *choice, const char *directory, uint64_t start,
                    bool is_closed, char *why_out);
 

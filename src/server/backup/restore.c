@@ -555,7 +555,7 @@ check_history(struct restore *restore)
     bool is_closed = restore->options->closed;
     uint64_t start = restore->manifest.epoch;
     if (!restore->is_directory) {
-        return (choice->successors == NULL && choice->epoch == 0 && !choice->has_staging) ||
+        return (choice->successors == NULL && choice->epoch == 0 && choice->staging_count == 0) ||
                fail_restore(restore,
                             "--successor, --epoch and --staging-epochs need a directory as --from");
     }

@@ -291,11 +291,11 @@ class Sharing(Downloading):
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stderr, json.loads(done.stdout)[-1]["overlaps"]
 
-    def refusal(self, *words: object) -> str:
+    def refusal(self, *words: object, status: int = 4) -> str:
         data = self.cluster.directory / "refused"
         done = self.program(harness.SERVER, "restore", "--from", self.backup, "--data", data, "--id=1",
                             "--member=1=127.0.0.1:1", *words)
-        self.assertEqual((done.returncode, data.exists()), (11, False))
+        self.assertEqual((done.returncode, data.exists()), (status, False))
         return done.stderr
 
     def epochs(self) -> list[int]:
@@ -348,14 +348,15 @@ class OlderCopy(Sharing):
         self.outlast_the_skew()
         self.upload("staging-backup", "test-2")
         _, copy, real = self.epochs()
-        for words in [], ["--until", until], ["--staging-epochs=none"]:
+        for words in [], ["--until", until], ["--accept=overlap"]:
             self.assertRegex(self.refusal(*words), f"epoch {real}: .*\n.*epoch {copy} wrote")
-        self.assertIn("is not in epoch", self.refusal("--open", "--until", while_copied, "--epoch", real))
+        self.assertIn("is not in that --epoch",
+                      self.refusal("--open", "--until", while_copied, "--epoch", real, status=11))
         for words in [], ["--until", until], ["--until", while_copied]:
             self.assertEqual(self.erased_by(f"--staging-epochs={copy}", *words), [])
         # If that cluster was real, so was its erasure.
         for words in ["--epoch", real], ["--until", until]:
-            self.assertEqual(self.erased_by("--staging-epochs=none", *words), ["first"])
+            self.assertEqual(self.erased_by("--accept=overlap", *words), ["first"])
 
 
 class SharedBucket(Sharing):
@@ -373,6 +374,7 @@ class SharedBucket(Sharing):
         self.assertEqual(self.verify()[1], [])
         self.assertIn("'overlaps': []", str(self.restore_copy(self.sealed, "--until", until)))
         older, newer = self.epochs()
+        self.assertIn("no other epoch overlaps", self.refusal("--epoch", older, status=11))
         self.assertEqual(self.erased_by("--staging-epochs", newer), [])
 
         self.swap_node("staging", "production")
@@ -384,12 +386,12 @@ class SharedBucket(Sharing):
         choices = f"epoch {older}: .*\n  epoch {newer}: .*\n.*epoch {older} wrote about 3 more events"
         self.assertRegex(warning, choices)
         # A rewind restores the older epoch, but its report would read the newer one too.
-        for words in [], ["--open"], ["--until", until], ["--staging-epochs=none"]:
+        for words in [], ["--open"], ["--until", until], ["--accept=overlap"], ["--epoch", older]:
             self.assertRegex(self.refusal(*words), choices)
-        self.assertIn("no usable full backup of epoch 7", self.refusal("--epoch=7", "--open"))
-        self.assertIn("has no epoch 7", self.refusal("--staging-epochs=7", "--epoch", older))
+        self.assertIn("no usable full backup of epoch 7", self.refusal("--epoch=7", status=11))
+        self.assertIn("has no epoch 7", self.refusal("--staging-epochs=7", status=11))
 
-        both_real = "--staging-epochs=none", "--epoch"
+        both_real = "--accept=overlap", "--epoch"
         self.check(*both_real, newer)
         self.restore(*both_real, newer)
         self.assertRegex(self.open().stdout, r"(?s)Two clusters.*Lost events.*: about 3\.")
@@ -421,9 +423,9 @@ class SharedBucket(Sharing):
         self.assertRegex(self.verify()[0], choices)
 
         # If both were real, only a point in one of them needs an epoch.
-        self.restore("--staging-epochs=none")
+        self.restore("--accept=overlap")
         self.open("--accept-loss")
         self.call("order.get", id="real-4")
-        in_both = "--staging-epochs=none", "--until", during_staging
+        in_both = "--accept=overlap", "--until", during_staging
         self.assertRegex(self.refusal(*in_both), choices)
-        self.assertIn("is not in epoch", self.refusal(*in_both, "--epoch", self.epochs()[-1]))
+        self.assertIn("is not in that --epoch", self.refusal(*in_both, "--epoch", self.epochs()[-1], status=11))

@@ -59,7 +59,7 @@ class WithoutSecret(Restoring):
                               (("recover", "--open", "--closed"), "--open excludes --closed"),
                               ((*restore, "--member=2=127.0.0.1:2"), "quorderd join"),
                               ((*restore, "--open", "--successor=none"), "without --open"),
-                              ((*restore, "--epoch=1"), "--staging-epochs none"),
+                              ((*restore, "--accept=overlap,all"), "knows only"),
                               ((*restore, "--staging-epochs=1,"), "is not a whole number"),
                               ((*restore, "--staging-epochs=1" + ",1" * 32), "too many"),
                               (("recover", "--epoch=1"), "are for"), (("--open",), "are for")):

@@ -538,7 +538,7 @@ run_backup_verify(struct ctl *ctl)
             } else if (is_valid) {
                 puts(json_array_size(json_object_get(row, "overlaps")) > 0
                          ? "The backup is intact, but two clusters have written to it, so a "
-                           "restore needs --staging-epochs."
+                           "restore asks which was real."
                          : "The backup is intact.");
             }
         }

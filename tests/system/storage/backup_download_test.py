@@ -313,7 +313,8 @@ class Sharing(Downloading):
 
     def upload(self, host: str, *orders: str) -> int:
         """Creates orders, backs them up into the host's own directory, and adds that to the shared one."""
-        shared, self.backup = self.backup, self.cluster.directory / host
+        shared, self.backup = self.backup, self.cluster.directory / "hosts" / host
+        self.backup.parent.mkdir(exist_ok=True)
         self.follower = harness.Process([harness.CTL, "-e", self.cluster.address(1), "backup", "follow",
                                          self.backup, "--keep=14d"], stderr=subprocess.DEVNULL)
         harness.eventually(lambda: list(self.backup.glob("*.tar")), what="a full backup")
@@ -357,6 +358,21 @@ class OlderCopy(Sharing):
         # If that cluster was real, so was its erasure.
         for words in ["--epoch", real], ["--until", until]:
             self.assertEqual(self.erased_by("--accept=overlap", *words), ["first"])
+
+
+class Successor(Sharing):
+    def test_a_copy_of_the_successor_erases_nothing(self) -> None:
+        self.upload("original-backup", "early")
+        self.restore("--open", "--cluster=renamed")
+        original, self.backup = self.backup, self.backup.with_name("renamed")
+        self.copy_to_staging("production-backup")
+        self.upload("staging-backup", "test-2")
+        self.swap_node("staging", "production")
+        self.outlast_the_skew()
+        self.upload("production-backup", "real")
+        (real, copy), self.backup = self.epochs(), original
+        self.assertRegex(self.refusal("--successor=renamed"), f"(?s)backup of renamed .*epoch {real} wrote")
+        self.assertEqual(self.erased_by("--successor=renamed", "--staging-epochs", copy), [])
 
 
 class SharedBucket(Sharing):
@@ -428,4 +444,5 @@ class SharedBucket(Sharing):
         self.call("order.get", id="real-4")
         in_both = "--accept=overlap", "--until", during_staging
         self.assertRegex(self.refusal(*in_both), choices)
-        self.assertIn("is not in that --epoch", self.refusal(*in_both, "--epoch", self.epochs()[-1], status=11))
+        self.assertIn("is not in that --epoch",
+                      self.refusal(*in_both, "--epoch", self.epochs()[-1], status=11))

@@ -8,7 +8,8 @@
 
 struct search {
     uint16_t machine;
-    uint64_t from;
+    uint64_t from, waited;
+    uint64_t first; /* The seq of the first needed event so far. */
     struct consumer_need need;
     struct bytes name; /* Of the current consumer. */
     struct consumer_state state;
@@ -29,9 +30,13 @@ static void
 note_need(struct search *search, const struct event_record *event)
 {
     struct consumer_need *need = &search->need;
-    need->seq = event->seq;
-    need->at = event->at;
-    (void)snprintf(need->consumer, sizeof need->consumer, "%.*s", BYTES_FORMAT(search->name));
+    uint64_t limit = event->seq > search->waited ? event->seq : search->waited;
+    need->seq = limit < need->seq ? limit : need->seq;
+    if (event->seq < search->first) {
+        search->first = event->seq;
+        need->at = event->at;
+        (void)snprintf(need->consumer, sizeof need->consumer, "%.*s", BYTES_FORMAT(search->name));
+    }
 }
 
 static void
@@ -95,7 +100,7 @@ examine_parked(struct search *search)
 }
 
 /* A removal stops a consumer whose position is too far before its end, even if the consumer needs
- * none of its events. So the result does not go beyond that distance. */
+ * none of its events. So the result does not go beyond that distance, however long the wait. */
 static void
 examine_stream(struct search *search)
 {
@@ -105,7 +110,7 @@ examine_stream(struct search *search)
     for (uint64_t seq = first; seq < search->need.seq; seq++) {
         struct event_record event;
         if (seq - first == QO_CONSUMER_REMOVED_MAX) {
-            search->need = (struct consumer_need){.seq = seq};
+            search->need.seq = seq;
         } else if (read_candidate(search, seq, &event) &&
                    seq >= state->shards[event.shard].position &&
                    consumer_state_selects(state, &event)) {
@@ -147,9 +152,11 @@ examine_consumer(struct search *search)
 }
 
 struct consumer_need
-consumers_find_need(struct store_view *view, uint16_t machine, uint64_t from, uint64_t end)
+consumers_find_need(struct store_view *view, uint16_t machine, uint64_t from, uint64_t waited,
+                    uint64_t end)
 {
-    struct search search = {.machine = machine, .from = from, .need = {.seq = end}};
+    struct search search = {
+        .machine = machine, .from = from, .waited = waited, .first = end, .need = {.seq = end}};
     struct consumer_key prefix = consumer_key_kind(CONSUMER_MAIN);
     struct consumer_rows *rows =
         store_consumer_rows_begin(store_view_store(view), view, &prefix, NULL);

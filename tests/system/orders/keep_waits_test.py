@@ -169,3 +169,17 @@ class Waits(harness.Test):
         self.advance(3)
         self.assertEqual(self.call("keep.status", machine=self.name)["machines"][0]["first_seq"], seq)
         self.assertEqual(self.work(), ["cancel"])
+
+    def test_a_hold_outlasts_the_wait_for_other_events(self):
+        self.define("keep: 10d")
+        self.consume(enters=["CANCELLED"])
+        self.create("live")
+        self.add_notes(5000)
+        self.call("keep.hold", name=self.name, machine=self.name)
+        self.advance(9)
+        deadline = self.cancel("a")["at"] + 20 * DAY * 10**6
+        self.advance(12)
+        self.call("keep.release", name=self.name)
+        self.advance(1)
+        self.assertEqual(self.wait(), (self.name, deadline))
+        self.assertEqual(self.work(), ["cancel"])

@@ -1,7 +1,8 @@
 /*
  * need: finds the first event of a machine that a consumer still needs, so that retention can wait
  * for it. It mirrors apply/consumers/removal.c: a removal that ends at the result stops no
- * consumer, and costs none a failed event. Consumers that have lost their position need nothing.
+ * consumer, and costs none a failed event, unless the wait for that event is over. Consumers that
+ * have lost their position need nothing.
  *
  * Thread: the one that began the view.
  */
@@ -12,16 +13,16 @@
 #include "store/store.h"
 
 struct consumer_need {
-    uint64_t seq; /* No consumer needs an earlier event. */
-    /* The consumer that needs the event `seq`, and its time. The name is "" if `seq` is only the
-     * end of the examined events. */
+    uint64_t seq; /* A removal may end here. */
+    /* The first needed event, even if its wait is over: its consumer, or "", and its time. */
     char consumer[QO_NAME_MAX + 1];
     int64_t at;
 };
 
-/* Examines the events before `end`. The machine must have none before `from`. In the stream of each
- * consumer, reads at most QO_CONSUMER_REMOVED_MAX events. */
+/* Examines the events before `end`. The machine must have none before `from`. Those before `waited`
+ * do not limit the removal. In the stream of each consumer, reads at most QO_CONSUMER_REMOVED_MAX
+ * events. */
 struct consumer_need consumers_find_need(struct store_view *view, uint16_t machine, uint64_t from,
-                                         uint64_t end);
+                                         uint64_t waited, uint64_t end);
 
 #endif

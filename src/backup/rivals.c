@@ -130,21 +130,28 @@ count_events(const struct series *series, uint64_t epoch, int64_t time)
     return tally.events;
 }
 
+static bool
+ends_epoch(const struct ranges *ranges, uint32_t at)
+{
+    return at + 1 == ranges->count || ranges->items[at + 1].epoch != ranges->items[at].epoch;
+}
+
 void
-rivals_find(struct series *series, uint64_t epoch, struct rivals *rivals)
+rivals_find(struct series *series, const struct series *home, uint64_t epoch, struct rivals *rivals)
 {
     struct ranges ranges;
-    *rivals = (struct rivals){.epoch = epoch, .began = find_beginning(series, epoch)};
-    if (rivals->began == 0 || series->states[0].manifest.epoch == epoch) {
+    *rivals = (struct rivals){.epoch = epoch, .began = find_beginning(home, epoch)};
+    if (rivals->began == 0 || series->states_count == 0 ||
+        series->states[0].manifest.epoch >= epoch) {
         return;
     }
     ranges_find(series, &ranges);
     rivals->items = mem_alloc(ranges.count * sizeof *rivals->items);
-    for (uint32_t i = 0; i + 1 < ranges.count && ranges.items[i].epoch < epoch; i++) {
+    for (uint32_t i = 0; i < ranges.count && ranges.items[i].epoch < epoch; i++) {
         const struct range *range = &ranges.items[i];
         int64_t limit = rivals->began + SKEW_US;
         /* An epoch that ends in the future was rewound after its clock had jumped. */
-        if (range[1].epoch != range->epoch && range->last_time > limit &&
+        if (ends_epoch(&ranges, i) && range->last_time > limit &&
             range->last_time < clock_wall_us() + FUTURE_US &&
             find_last_copy(series, range->epoch) > limit) {
             rivals->items[rivals->count++] =
@@ -164,10 +171,10 @@ rivals_free(struct rivals *rivals)
 }
 
 static void
-print_rivals_of(struct series *series, uint64_t epoch)
+print_rivals_in(struct series *series, const struct series *home, uint64_t epoch)
 {
     struct rivals rivals;
-    rivals_find(series, epoch, &rivals);
+    rivals_find(series, home, epoch, &rivals);
     for (uint32_t i = 0; i < rivals.count; i++) {
         const struct rival *rival = &rivals.items[i];
         (void)fprintf(
@@ -177,26 +184,38 @@ print_rivals_of(struct series *series, uint64_t epoch)
     rivals_free(&rivals);
 }
 
-void
-rivals_print(struct series *series, const char *program)
+static void
+print_epochs(struct series *home, struct series *const *all, size_t count)
 {
     char from[MOMENT_TEXT_SIZE], until[MOMENT_TEXT_SIZE];
     struct ranges ranges;
-    (void)fprintf(stderr,
-                  "%s: two clusters have written to the backup of %s at the same time, such as "
-                  "production and a staging copy. Each restore or recovery began a new epoch:\n",
-                  program, series->cluster_id);
-    ranges_find(series, &ranges);
+    ranges_find(home, &ranges);
     for (uint32_t i = 0; i < ranges.count; i++) {
         const struct range *range = &ranges.items[i];
-        if (i + 1 == ranges.count || range[1].epoch != range->epoch) {
-            moment_to_text(find_beginning(series, range->epoch), from);
-            moment_to_text(range->last_time, until);
-            (void)fprintf(stderr,
-                          "  epoch %" PRIu64 ": first full backup at %s, last write at %s\n",
-                          range->epoch, from, until);
-            print_rivals_of(series, range->epoch);
+        if (!ends_epoch(&ranges, i)) {
+            continue;
+        }
+        moment_to_text(find_beginning(home, range->epoch), from);
+        moment_to_text(range->last_time, until);
+        (void)fprintf(stderr,
+                      "  epoch %" PRIu64 ": first full backup at %s, last write at %s%s%s\n",
+                      range->epoch, from, until, count > 1 ? ", cluster id " : "",
+                      count > 1 ? home->cluster_id : "");
+        for (size_t at = 0; at < count; at++) {
+            print_rivals_in(all[at], home, range->epoch);
         }
     }
     ranges_free(&ranges);
+}
+
+void
+rivals_print(struct series *const *all, size_t count, const char *program)
+{
+    (void)fprintf(stderr,
+                  "%s: two clusters have written to the backup of %s%s at the same time, such as "
+                  "production and a staging copy. Each restore or recovery began a new epoch:\n",
+                  program, all[0]->cluster_id, count > 1 ? " and its successors" : "");
+    for (size_t i = 0; i < count; i++) {
+        print_epochs(all[i], all, count);
+    }
 }

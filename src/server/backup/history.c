@@ -74,14 +74,15 @@ history_open(const struct history_choice *choice, const char *directory, struct 
     return false;
 }
 
-/* Reports whether another epoch ran alongside `epoch`, or alongside any epoch if that is 0. */
+/* Reports whether an epoch of `series` ran alongside a newer one of `home`. Unless `epoch` is 0, it
+ * must be one of the two. */
 static bool
-has_conflict(struct series *series, uint64_t epoch)
+has_conflict(struct series *series, const struct series *home, uint64_t epoch)
 {
     bool is_found = false;
-    for (uint64_t newer = 0; !is_found && (newer = series_next_epoch(series, newer)) != 0;) {
+    for (uint64_t newer = 0; !is_found && (newer = series_next_epoch(home, newer)) != 0;) {
         struct rivals rivals;
-        rivals_find(series, newer, &rivals);
+        rivals_find(series, home, newer, &rivals);
         for (uint32_t i = 0; i < rivals.count; i++) {
             is_found = is_found || epoch == 0 || epoch == newer || epoch == rivals.items[i].epoch;
         }
@@ -90,21 +91,28 @@ has_conflict(struct series *series, uint64_t epoch)
     return is_found;
 }
 
-/* Prints the epochs of each directory that has an overlap. Returns whether there is one. */
+/* Prints the epochs of all directories if any two overlap. Returns whether they do. */
 static bool
 print_overlaps(const struct history_choice *choice, struct series *own)
 {
     struct successors successors;
     bool is_found = false;
     open_successors(choice, own, &successors);
-    for (size_t i = 0; i <= successors.count; i++) {
-        struct series *series = i == 0 ? own : &successors.items[i - 1];
-        history_hide_staging(choice, series);
-        if (has_conflict(series, 0)) {
-            rivals_print(series, "quorderd");
-            is_found = true;
+    const size_t count = successors.count + 1;
+    struct series **all = mem_alloc(count * sizeof(struct series *));
+    for (size_t i = 0; i < count; i++) {
+        all[i] = i == 0 ? own : &successors.items[i - 1];
+        history_hide_staging(choice, all[i]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        for (size_t home = 0; home < count; home++) {
+            is_found = is_found || has_conflict(all[i], all[home], 0);
         }
     }
+    if (is_found) {
+        rivals_print(all, count, "quorderd");
+    }
+    mem_free(all);
     successors_close(&successors);
     return is_found;
 }
@@ -113,15 +121,15 @@ static const char *
 find_problem(const struct history_choice *choice, struct series *all, uint64_t start,
              bool is_closed)
 {
-    const bool is_contested = has_conflict(all, start);
+    const bool is_contested = has_conflict(all, all, start);
     if (choice->epoch != 0 && choice->epoch != start) {
         return "--until is not in that --epoch: omit --epoch, or name the epoch that has this "
                "point";
     }
     if (is_closed && choice->epoch != 0 && !is_contested && series_next_epoch(all, start) != 0) {
         return "no other epoch overlaps that --epoch. If the later ones are staging copies, name "
-               "them with "
-               "--staging-epochs. To rewind the real cluster, use --until";
+               "them with --staging-epochs. To rewind the real cluster, use --until without "
+               "--epoch";
     }
     const bool is_undecided =
         (is_contested && choice->epoch == 0) || (is_closed && !choice->accepts_overlap);
@@ -129,10 +137,8 @@ find_problem(const struct history_choice *choice, struct series *all, uint64_t s
         return HISTORY_NEEDS_CHOICE
             " Name the epochs of all staging copies with `--staging-epochs EPOCH,...`, "
             "to ignore their orders, erasures and revocations. If a real cluster ran on after it "
-            "was replaced, "
-            "add `--accept overlap`. If the point to restore is then in one of two overlapping "
-            "epochs, "
-            "also name that one with `--epoch EPOCH`";
+            "was replaced, add `--accept overlap`. If the point to restore is then in one of two "
+            "overlapping epochs, also name that one with `--epoch EPOCH`";
     }
     return NULL;
 }

@@ -142,7 +142,7 @@ make_report(struct restore *restore)
         }
     }
     struct rivals rivals;
-    rivals_find(&restore->series, restore->point.epoch, &rivals);
+    rivals_find(&restore->series, &restore->series, restore->point.epoch, &rivals);
     report_add_rivals(restore->report, &rivals);
     rivals_free(&rivals);
 }
@@ -559,9 +559,10 @@ check_history(struct restore *restore)
                fail_restore(restore,
                             "--successor, --epoch and --staging-epochs need a directory as --from");
     }
-    return history_check(choice, restore->series.directory, start, is_closed, restore->why) &&
-           (!is_closed ||
-            successors_check_choice(&restore->series, start, choice->successors, restore->why));
+    /* The successors come first, so that the operator sees every overlap before accepting them. */
+    return (!is_closed ||
+            successors_check_choice(&restore->series, start, choice->successors, restore->why)) &&
+           history_check(choice, restore->series.directory, start, is_closed, restore->why);
 }
 
 static bool

@@ -371,8 +371,39 @@ class Successor(Sharing):
         self.outlast_the_skew()
         self.upload("production-backup", "real")
         (real, copy), self.backup = self.epochs(), original
-        self.assertRegex(self.refusal("--successor=renamed"), f"(?s)backup of renamed .*epoch {real} wrote")
+        self.assertRegex(self.refusal("--successor=renamed"), f"id renamed\n.*epoch {real} wrote")
         self.assertEqual(self.erased_by("--successor=renamed", "--staging-epochs", copy), [])
+
+
+class FormerId(Sharing):
+    def test_a_copy_under_the_former_id_erases_nothing(self) -> None:
+        self.upload("original-backup", "first")
+        until = self.call("order.get", id="first")["created_at"]
+        self.cluster.kill(1)
+        shutil.copytree(self.cluster.data(1), self.cluster.directory / "staging")
+        self.start()
+        self.restore("--open", "--cluster=renamed")
+        original, renamed = self.backup, self.backup.with_name("renamed")
+        self.backup = renamed
+        self.upload("production-backup", "real-1")
+        self.outlast_the_skew()
+
+        self.backup = original
+        self.swap_node("production", "staging")
+        self.begin_epoch()
+        self.forget("first")
+        self.upload("staging-backup", "test")
+        copy = self.epochs()[-1]
+
+        self.backup = renamed
+        self.swap_node("staging", "production")
+        self.outlast_the_skew()
+        self.upload("production-backup", "real-2")
+        (real,), self.backup = self.epochs(), original
+        self.assertIn("--successor none", self.refusal("--until", until, status=11))
+        words = "--until", until, "--successor=renamed"
+        self.assertRegex(self.refusal(*words), f"epoch {copy}: .*\n.*epoch {real} wrote")
+        self.assertEqual(self.erased_by(*words, "--staging-epochs", copy), [])
 
 
 class SharedBucket(Sharing):

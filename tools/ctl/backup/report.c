@@ -28,7 +28,7 @@ report_rivals(struct series *series)
     json_t *list = json_array();
     for (uint64_t epoch = 0; (epoch = series_next_epoch(series, epoch)) != 0;) {
         struct rivals rivals;
-        rivals_find(series, epoch, &rivals);
+        rivals_find(series, series, epoch, &rivals);
         for (uint32_t i = 0; i < rivals.count; i++) {
             const struct rival *rival = &rivals.items[i];
             json_add(list,
@@ -39,7 +39,7 @@ report_rivals(struct series *series)
         rivals_free(&rivals);
     }
     if (json_array_size(list) > 0) {
-        rivals_print(series, "quorderctl");
+        rivals_print(&series, 1, "quorderctl");
     }
     return list;
 }

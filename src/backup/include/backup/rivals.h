@@ -29,12 +29,13 @@ struct rivals {
     uint32_t count;
 };
 
-/* Compares `epoch` with all older ones. Of those that are not rivals, reads only the last segments.
- */
-void rivals_find(struct series *series, uint64_t epoch, struct rivals *rivals_out);
+/* Compares the `epoch` of `home` with all older ones in `series`, which may be the same directory.
+ * Of those that are not rivals, reads only the last segments. */
+void rivals_find(struct series *series, const struct series *home, uint64_t epoch,
+                 struct rivals *rivals_out);
 void rivals_free(struct rivals *rivals);
 
-/* Prints all epochs and their rivals to standard error. */
-void rivals_print(struct series *series, const char *program);
+/* Prints all epochs of these directories, and their rivals in any of them, to standard error. */
+void rivals_print(struct series *const *all, size_t count, const char *program);
 
 #endif

@@ -32,7 +32,7 @@ class Replaces(harness.Test):
     def setUp(self):
         self.name = self._testMethodName[5:45].strip("_")
         self.version = 0
-        self.file = self.cluster.directory / "review.jsonl"
+        self.file = self.cluster.directory / f"{self.name}.jsonl"
         self.call = self.enterContext(self.cluster.client()).call
 
     def source(self, migrate="", attributes="", more="", states="OPEN: {}", events=""):
@@ -150,11 +150,12 @@ class Replaces(harness.Test):
         self.assertEqual(self.get("a")["machine_version"], 2)
         self.file.unlink()
         self.assertIn("1 order migrated", self.migrate("--limit=1", accept="replaced"))
+        self.migrate("--dry-run", accept="replaced")
         self.assertIn("1 order migrated to version 3, 0 left", self.migrate(accept="replaced"))
         self.assertEqual(self.rows("before"), {"a": [{"price": 10}], "b": [{"price": 20}]})
         self.assertEqual(self.values("ab"), [(3, {"price": 10}), (3, {"price": 20})])
         self.migrate(accept=None)
-        self.assertEqual(self.rows(), {})
+        self.assertEqual(len(self.file.read_text().splitlines()), 2)
 
     def test_a_value_that_was_dropped_on_purpose(self):
         both = f"note: {STRING}, junk: {STRING}"

@@ -36,7 +36,7 @@ is_same_file(const char *one, const char *other)
 }
 
 static bool
-open_skips(struct bulk_skips *skips, const char *input)
+open_skips(struct bulk_skips *skips, const char *input, const char *mode)
 {
     if (skips->path == NULL) {
         return true;
@@ -45,7 +45,7 @@ open_skips(struct bulk_skips *skips, const char *input)
         fprintf(stderr, "--refused: '%s' is the input file; choose another one.\n", skips->path);
         return false;
     }
-    skips->file = fopen(skips->path, skips->keeps_all ? "ae" : "we");
+    skips->file = fopen(skips->path, mode);
     if (skips->file == NULL) {
         fprintf(stderr, "--refused: cannot write '%s': %s.\n", skips->path, strerror(errno));
     }
@@ -57,28 +57,27 @@ bulk_skips_open(struct bulk_skips *skips, const struct ctl *ctl, const char *nou
                 const char *input)
 {
     *skips = (struct bulk_skips){.path = ctl->refused_path, .noun = noun};
-    return open_skips(skips, input);
+    return open_skips(skips, input, "we");
 }
 
 bool
 bulk_skips_append(struct bulk_skips *skips, const struct ctl *ctl, const char *noun)
 {
-    *skips = (struct bulk_skips){.path = ctl->refused_path, .noun = noun, .keeps_all = true};
-    return open_skips(skips, NULL);
+    *skips = (struct bulk_skips){.path = ctl->refused_path, .noun = noun};
+    return open_skips(skips, NULL, "ae");
 }
 
 void
 bulk_skip(struct bulk_skips *skips, json_t *row, const char *format, ...)
 {
-    const bool prints_all = skips->keeps_all && skips->file == NULL;
-    if (++skips->count <= PRINTED_SKIPS_MAX || prints_all) {
+    if (++skips->count <= PRINTED_SKIPS_MAX || skips->prints_all) {
         va_list arguments;
         va_start(arguments, format);
         (void)vfprintf(stderr, format, arguments);
         va_end(arguments);
         (void)fputc('\n', stderr);
     }
-    if (skips->count == PRINTED_SKIPS_MAX && skips->file == NULL && !prints_all) {
+    if (skips->count == PRINTED_SKIPS_MAX && skips->file == NULL && !skips->prints_all) {
         fprintf(stderr,
                 "Further %s are counted but not shown; add --refused FILE to save them all.\n",
                 skips->noun);

@@ -19,7 +19,7 @@ void bulk_progress(int64_t *printed_us, const char *format, ...)
 struct bulk_skips {
     const char *path; /* NULL without --refused. */
     const char *noun; /* For messages, such as "skipped orders". */
-    bool keeps_all;
+    bool prints_all;  /* Not only the first ten lines. */
     FILE *file;
     uint64_t count;
 };
@@ -28,8 +28,7 @@ struct bulk_skips {
  * overwritten, or NULL. Returns false after printing an error. */
 bool bulk_skips_open(struct bulk_skips *skips, const struct ctl *ctl, const char *noun,
                      const char *input);
-/* The same, for items that a rerun cannot find again. The file keeps its rows. Without a file, all
- * lines are printed. */
+/* The same, for items that a rerun cannot find again. The file keeps its rows. */
 bool bulk_skips_append(struct bulk_skips *skips, const struct ctl *ctl, const char *noun);
 /* Counts a skipped item, and prints the line for the first ten. Unless `row` is NULL, writes it to
  * the file as a line of JSON, and releases it. */

@@ -1,6 +1,9 @@
 /* See review.h. Thread: main. */
 #include "versions/review.h"
 
+#include <stdlib.h>
+#include <sys/stat.h>
+
 #include "bulk/report.h"
 #include "bulk/window.h"
 #include "cli/failures.h"
@@ -17,6 +20,7 @@ struct review {
     /* The items of `histories` are orders, which were read before their events. */
     struct bulk_window orders, histories;
     json_t *live; /* The ids from review_add_live(), as keys. Such an order may end meanwhile. */
+    json_t *rows; /* The lines that the file already had, as keys. */
     int status;
 };
 
@@ -120,7 +124,12 @@ list_order(struct review *review, const struct passage *passage)
                   "before", next > 0 ? find_values(review, passage, next - 1) : json_null(),
                   "after", next > 0 ? find_values(review, passage, next) : json_null(), "now",
                   find_values(review, passage, count), "later", later);
-    bulk_skip(&review->skips, row, "Not corrected: '%s', because %s.", id_of(order), message);
+    char *line = json_dumps(row, JSON_COMPACT);
+    const bool is_new = json_object_get(review->rows, line) == NULL;
+    bulk_skip(&review->skips, is_new ? json_incref(row) : NULL, "Not corrected: '%s', because %s.",
+              id_of(order), message);
+    free(line);
+    json_decref(row);
 }
 
 /* -- Reads ------------------------------------------------------------------------------------- */
@@ -220,21 +229,42 @@ finish_order(void *context, void *item, const struct qo_result *result)
     }
 }
 
+static json_t *
+read_rows(const char *path)
+{
+    json_t *rows = json_object();
+    struct stat found;
+    /* Reading a pipe or a terminal would block. */
+    FILE *file = path != NULL && stat(path, &found) == 0 && S_ISREG(found.st_mode)
+                     ? fopen(path, "re")
+                     : NULL;
+    if (file != NULL) {
+        char *line = NULL;
+        size_t room = 0;
+        while (getline(&line, &room, file) > 0) {
+            (void)json_object_setn_new_nocheck(rows, line, strcspn(line, "\n"), json_true());
+        }
+        free(line);
+        (void)fclose(file);
+    }
+    return rows;
+}
+
 struct review *
 review_open(struct ctl *ctl, const struct machine *latest, struct hazard_report *report,
             bool is_final)
 {
     struct review *review = mem_zalloc(sizeof *review);
-    const char *noun = "uncorrected orders";
-    if (is_final ? !bulk_skips_append(&review->skips, ctl, noun)
-                 : !bulk_skips_open(&review->skips, ctl, noun, NULL)) {
+    if (!bulk_skips_append(&review->skips, ctl, "uncorrected orders")) {
         mem_free(review);
         return NULL;
     }
     if (review->skips.file != NULL) {
-        (void)setvbuf(review->skips.file, NULL, _IOLBF,
-                      0); /* An interrupted run leaves whole rows. */
+        /* An interrupted run leaves whole rows. */
+        (void)setvbuf(review->skips.file, NULL, _IOLBF, 0);
     }
+    review->skips.prints_all = is_final && review->skips.file == NULL;
+    review->rows = read_rows(ctl->refused_path);
     review->ctl = review->orders.ctl = review->histories.ctl = ctl;
     review->orders.context = review->histories.context = review;
     review->orders.finish = finish_order;
@@ -278,6 +308,7 @@ review_close(struct review *review, uint64_t *count_out)
     int status = bulk_skips_close(&review->skips) ? review->status : EXIT_ERROR;
     *count_out = review->skips.count;
     json_decref(review->live);
+    json_decref(review->rows);
     mem_free(review);
     return status;
 }

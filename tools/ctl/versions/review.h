@@ -13,9 +13,9 @@
 #include "machine/machine.h"
 #include "render/hazard_report.h"
 
-/* Creates the file of --refused. Returns NULL after printing an error. Ended orders are added to
- * `report`, because no node reports them. If the listed orders will migrate, `is_final` keeps the
- * rows of earlier runs. */
+/* Opens the file of --refused, and keeps its rows, because their orders may never be listed again.
+ * Returns NULL after printing an error. Ended orders are added to `report`, because no node reports
+ * them. `is_final` means that the listed orders will migrate. */
 struct review *review_open(struct ctl *ctl, const struct machine *latest,
                            struct hazard_report *report, bool is_final);
 /* Lists the orders with these ids. Returns false unless all their rows are written. */

@@ -70,6 +70,9 @@ clock_guard_update(struct clock_guard *guard, int64_t wall_us, int64_t uptime_us
         guard->jump_us = ahead_us;
         return state == CLOCK_AHEAD ? CLOCK_JUMP_ACCEPTED : CLOCK_NO_EVENT;
     }
+    if (state == CLOCK_AHEAD && offset_us < guard->lowest_us - CLOCK_JUMP_US) {
+        start_window(guard, offset_us, uptime_us); /* A partial correction must last too. */
+    }
     guard->lowest_us = offset_us < guard->lowest_us ? offset_us : guard->lowest_us;
     guard->highest_us = offset_us > guard->highest_us ? offset_us : guard->highest_us;
     if (state != guard->state) {

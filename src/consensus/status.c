@@ -19,9 +19,10 @@ consensus_host(const struct consensus *consensus)
 }
 
 bool
-consensus_time(const struct consensus *consensus, int64_t *time_us_out, int64_t *jump_us_out)
+consensus_time(const struct consensus *consensus, int64_t *time_us_out,
+               struct time_details *details_out)
 {
-    return clocks_majority(&consensus->clocks, time_us_out, jump_us_out);
+    return clocks_majority(&consensus->clocks, time_us_out, details_out);
 }
 
 void

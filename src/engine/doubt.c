@@ -40,21 +40,34 @@ follows_gap(const struct doubt *doubt, int64_t time_us)
 #if defined(QO_MUTANT_GAP_NOT_DOUBTED)
     return false;
 #endif
-    return doubt->last_level >= FEATURE_DAILY_ENTRY && time_us > doubt->last_time + CLOCK_GAP_US;
+    return doubt->last.level >= FEATURE_DAILY_ENTRY && time_us > doubt->last.time + CLOCK_GAP_US;
+}
+
+/* Reports whether the time has fallen back from a doubtful one, but only for lack of reports. */
+static bool
+seems_to_return(const struct doubt *doubt, int64_t time_us, int64_t ceiling_us)
+{
+    return doubt->doubted_time > doubt->last.time + CLOCK_JUMP_US &&
+           doubt->doubted_time > time_us + CLOCK_JUMP_US && ceiling_us > time_us + CLOCK_JUMP_US;
 }
 
 bool
 doubt_read_time(struct engine *engine, int64_t *time_us_out)
 {
     struct doubt *doubt = &engine->doubt;
-    int64_t jump_us;
-    if (!consensus_time(engine->consensus, time_us_out, &jump_us)) {
+    struct time_details details;
+    if (!consensus_time(engine->consensus, time_us_out, &details)) {
         return false;
     }
-    bool is_doubtful = !is_exempt(engine) && (has_jumped(engine, *time_us_out, jump_us) ||
-                                              follows_gap(doubt, *time_us_out));
-    doubt->doubted_time = is_doubtful ? *time_us_out : 0;
-    return !is_doubtful;
+    const int64_t time_us = *time_us_out;
+    if (!is_exempt(engine) &&
+        (has_jumped(engine, time_us, details.jump_us) || follows_gap(doubt, time_us))) {
+        doubt->doubted_time = time_us;
+    } else {
+        doubt->doubted_time =
+            seems_to_return(doubt, time_us, details.ceiling_us) ? details.ceiling_us : 0;
+    }
+    return doubt->doubted_time == 0;
 }
 
 bool
@@ -95,19 +108,38 @@ void
 engine_accept_time(struct engine *engine, int64_t time_us)
 {
     struct doubt *doubt = &engine->doubt;
-    doubt->last_time = time_us > doubt->last_time ? time_us : doubt->last_time;
+    doubt->last.time = time_us > doubt->last.time ? time_us : doubt->last.time;
     doubt->accepted_offset_us = time_us - uptime_us(engine);
     doubt->doubted_time = 0;
 }
 
 /* -- Its inputs -------------------------------------------------------------------------------- */
 
-void
-doubt_note_entry(struct engine *engine, const struct entry_header *header)
+static void
+raise_mark(struct log_mark *mark, const struct entry_header *header)
 {
-    struct doubt *doubt = &engine->doubt;
-    doubt->last_time = header->time > doubt->last_time ? header->time : doubt->last_time;
-    doubt->last_level = header->level > doubt->last_level ? header->level : doubt->last_level;
+    mark->time = header->time > mark->time ? header->time : mark->time;
+    mark->level = header->level > mark->level ? header->level : mark->level;
+}
+
+void
+doubt_note_proposal(struct engine *engine, const struct entry_header *header)
+{
+    raise_mark(&engine->doubt.last, header);
+}
+
+void
+doubt_note_commit(struct engine *engine, const struct entry_header *header)
+{
+    raise_mark(&engine->doubt.committed, header);
+    raise_mark(&engine->doubt.last, header);
+}
+
+void
+doubt_leadership(struct engine *engine)
+{
+    engine->doubt.last = engine->doubt.committed;
+    engine->doubt.accepted_offset_us = 0;
 }
 
 static void
@@ -118,8 +150,14 @@ watch_own_clock(struct engine *engine)
     const int64_t wall_us = engine->host->wall_us(engine->host->context);
     const int64_t now_us = uptime_us(engine);
     /* An entry within the limit must not move the baseline, so that small steps add up. */
-    if (engine->doubt.last_time - now_us > guard->baseline_us + CLOCK_JUMP_US) {
-        guard->baseline_us = engine->doubt.last_time - now_us;
+    if (engine->doubt.committed.time - now_us > guard->baseline_us + CLOCK_JUMP_US) {
+        guard->baseline_us = engine->doubt.committed.time - now_us;
+    }
+    /* The baseline from a wrong boot would hide the next jump, so it follows a correction at once.
+     */
+    if (follows_gap(&engine->doubt, now_us + guard->baseline_us) &&
+        wall_us - now_us < guard->baseline_us) {
+        guard->baseline_us = wall_us - now_us;
     }
     if (clock_guard_update(guard, wall_us, now_us) == CLOCK_JUMP_IGNORED) {
         engine->counts.clock_jumps++;
@@ -132,9 +170,9 @@ void
 doubt_open(struct engine *engine)
 {
     const int64_t wall_us = engine->host->wall_us(engine->host->context);
-    engine->doubt = (struct doubt){.guard = clock_guard_make(wall_us, uptime_us(engine)),
-                                   .last_time = engine->view.time,
-                                   .last_level = engine->view.level};
+    const struct log_mark mark = {engine->view.time, engine->view.level};
+    engine->doubt = (struct doubt){
+        .guard = clock_guard_make(wall_us, uptime_us(engine)), .committed = mark, .last = mark};
     engine->doubt.guard.is_strict = true;
     if (!engine->options.trusts_clocks) {
         watch_own_clock(engine);
@@ -152,14 +190,14 @@ doubt_tick(struct engine *engine)
     const int64_t doubted_time = engine_doubted_time(engine);
     if (doubted_time != 0 && !doubt->is_logged) {
         log_line(LOG_WARN, "time_doubted", "gap_s=%lld text=\"%s\"",
-                 (long long)(doubted_time - doubt->last_time) / 1000000,
+                 (long long)(doubted_time - doubt->last.time) / 1000000,
                  "no order changes: correct the clocks, or run `quorderctl clock accept`");
     } else if (doubted_time == 0 && doubt->is_logged && engine->view.ready) {
         log_line(LOG_INFO, "time_trusted", "text=\"%s\"", "writes resume");
     }
     doubt->is_logged = doubted_time != 0;
-    if (engine->view.ready && doubted_time == 0 && doubt->last_level >= FEATURE_DAILY_ENTRY &&
-        !engine->disk_exhausted && writes_time(engine) >= doubt->last_time + DAY_US) {
+    if (engine->view.ready && doubted_time == 0 && doubt->last.level >= FEATURE_DAILY_ENTRY &&
+        !engine->disk_exhausted && writes_time(engine) >= doubt->last.time + DAY_US) {
         engine_write_nothing(engine);
     }
 }

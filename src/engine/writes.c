@@ -162,8 +162,11 @@ writes_time(struct engine *engine)
         majority_us = INT64_MIN;
     }
     int64_t time_us = leader_clock_read(clock, majority_us, now_us);
-    if (time_us < engine->view.time) { /* Entries of an earlier leader may have a later time. */
-        time_us = engine->view.time;
+    /* An earlier leader may have used a later time, or an operator may have accepted one. */
+    const int64_t last_us = engine->doubt.last.time;
+    const int64_t floor_us = last_us > engine->view.time ? last_us : engine->view.time;
+    if (time_us < floor_us) {
+        time_us = floor_us;
         leader_clock_start(clock, time_us, now_us);
     }
     return time_us;
@@ -381,14 +384,14 @@ propose_entry(struct engine *engine)
         .cut_tag = writes->cut_tag,
     };
     batch->is_in_doubt = engine->doubt.doubted_time != 0;
-    header.time = batch->is_in_doubt ? engine->doubt.last_time : header.time;
+    header.time = batch->is_in_doubt ? engine->doubt.last.time : header.time;
     collect_commands(engine, batch, &header);
     if (header.count == 0) {
         recycle_batch(writes, batch);
         return false;
     }
     writes->counter = batch->counter;
-    doubt_note_entry(engine, &header);
+    doubt_note_proposal(engine, &header);
     entry_end(&batch->entry, &header);
     if (consensus_propose(engine->consensus, buf_bytes(&batch->entry)) != QO_OK) {
         fail_batch(engine, batch, QO_UNAVAILABLE);

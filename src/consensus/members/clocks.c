@@ -241,7 +241,7 @@ clocks_off(const struct clocks *clocks, uint32_t id, int64_t *off_ms_out)
 }
 
 bool
-clocks_majority(const struct clocks *clocks, int64_t *time_us_out, int64_t *jump_us_out)
+clocks_majority(const struct clocks *clocks, int64_t *time_us_out, struct time_details *details_out)
 {
     int64_t times[QO_MEMBERS_MAX], without_jumps[QO_MEMBERS_MAX];
     uint32_t voters = 0, known = 0;
@@ -265,8 +265,9 @@ clocks_majority(const struct clocks *clocks, int64_t *time_us_out, int64_t *jump
     QO_ASSERT(known <= voters && voters / 2 < known);
     const uint32_t at = known - 1 - voters / 2;
     *time_us_out = times[at];
-    if (jump_us_out != NULL) {
-        *jump_us_out = times[at] - without_jumps[at];
+    if (details_out != NULL) {
+        *details_out = (struct time_details){.jump_us = times[at] - without_jumps[at],
+                                             .ceiling_us = times[(voters - 1) / 2]};
     }
     return true;
 }

@@ -41,6 +41,7 @@
 
 #include "common/bytes.h"
 #include "common/limits.h"
+#include "consensus/consensus.h"
 #include "consensus/host.h"
 #include "links/transport.h"
 #include "notes.h"
@@ -93,7 +94,8 @@ void clocks_receive(struct clocks *clocks, uint32_t from, uint8_t kind, struct b
 bool clocks_off(const struct clocks *clocks, uint32_t id, int64_t *off_ms_out);
 
 /* See consensus_time(). */
-bool clocks_majority(const struct clocks *clocks, int64_t *time_us_out, int64_t *jump_us_out);
+bool clocks_majority(const struct clocks *clocks, int64_t *time_us_out,
+                     struct time_details *details_out);
 
 /* Returns the round trip within which a majority of the voters can answer, including this member.
  * Returns 0 if too few have answered recently. */

@@ -122,6 +122,30 @@ disturb_members(void)
     distance_run_for(2 * SECOND + RECOVERY_US);
 }
 
+/* Without this member, the majority's time is the old one. */
+static void
+silence_jumped_member(uint64_t seq)
+{
+    const int64_t silent_us = 3 * QO_CLOCK_TRIP_MS_MAX * INT64_C(1000) + RECOVERY_US;
+    member_stop(jump.first, silent_us);
+    distance_run_for(silent_us + RECOVERY_US);
+    EXPECT(model_seq() == seq, "a missing clock has ended the doubt");
+}
+
+/* The same member later leads again, with what it remembers. */
+static void
+lose_acceptance(void)
+{
+    const unsigned leader = distance_leader();
+    outage_inject(OUTAGE_PARTITIONED, leader, 2 * RECOVERY_US);
+    jumps_accept(leader);
+    distance_run_for(3 * RECOVERY_US);
+    for (unsigned i = 0; i < 4 && distance_leader() != leader; i++) {
+        outage_inject(OUTAGE_PARTITIONED, distance_leader(), 2 * SECOND);
+        distance_run_for(2 * SECOND + RECOVERY_US);
+    }
+}
+
 static void
 pause_and_resume(void)
 {
@@ -166,6 +190,11 @@ play_doubt(const struct sale *unpaid)
     const uint64_t seq = model_seq();
     const bool is_overdue = shop_state(unpaid) == STATE_NEW;
     place_fresh_order(NULL);
+    if (members_count() > 1 && jump.ending == CLOCKS_RETURN) {
+        lose_acceptance();
+    } else if (members_count() > 1 && jump.ending == OPERATOR_ACCEPTS) {
+        silence_jumped_member(seq);
+    }
     pause_and_resume();
     distance_run_for(SECOND);
     end_doubt(seq);

@@ -142,6 +142,10 @@ class WrongBoot(ClockTest, BackupTest):
         self.assert_intact()
         self.assertIn("nothing has changed", self.accept(YEAR).stdout)
 
+        self.clock.set_ahead(3 * DAY)  # Less than the wrong time of the boot.
+        self.await_doubt()
+        self.assert_intact()
+
     def check_refusals(self, lease):
         self.assert_refused(1, "order.transition", id="open", event="pay")
         self.assert_refused(1, "order.take", machine="invoice", state="OPEN", event="pay")

@@ -33,7 +33,7 @@ static const struct scenario {
      DAY,
      {{590, DAY, 0}, {10, YEAR, 0}, {601, YEAR, DAY}, {9, YEAR, YEAR}},
      "iaia"},
-    {"a partial correction", DAY, {{590, YEAR, 0}, {10, DAY, 0}, {9, DAY, DAY}}, "ia"},
+    {"a partial correction", DAY, {{590, YEAR, 0}, {600, DAY, 0}, {9, DAY, DAY}}, "ia"},
     {"flapping", DAY, {{590, YEAR, 0}, {1, 0, 0}, {590, YEAR, 0}, {1, 0, 0}}, "icic"},
     {"a short jump back", DAY, {{590, 0, 0}, {590, -YEAR, -YEAR}, {HOUR, 0, 0}}, ""},
     {"a lasting jump back", DAY, {{HOUR, -YEAR, -YEAR}, {600, 0, -YEAR}, {9, 0, 0}}, "ia"},

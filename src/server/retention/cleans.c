@@ -289,6 +289,24 @@ reject_waiting(struct cleans *cleans, uint64_t missing_bytes)
     }
 }
 
+/* `overloaded` or `unavailable` would make clients retry, but only an operator can help. */
+static void
+reject_for_damage(struct cleans *cleans)
+{
+    LIST_EACH (struct request, request, &cleans->waiting->requests, wait.link) {
+        char message[160];
+        (void)snprintf(message, sizeof message,
+                       "Member %u cannot clean its files, because its store is damaged: follow "
+                       "docs/operate/runbooks/damaged-store.md.",
+                       cleans->node->identity->node_id);
+        const struct wire_failure failure = {.error = QO_NOT_FOUND,
+                                             .what = bytes_text("intact_store"),
+                                             .message = bytes_text(message)};
+        wait_unpark(request);
+        request_refuse(cleans->node, request, &failure);
+    }
+}
+
 /* Answers and releases requests that are done. Returns whether any goal needs another run. */
 static bool
 review_goals(struct cleans *cleans, int64_t now_us)
@@ -482,10 +500,14 @@ void
 cleans_tick(struct node *node, int64_t now_us)
 {
     struct cleans *cleans = node->cleans;
+    if (store_damage(node->store) != 0) {
+        reject_for_damage(cleans);
+        if (cleans->step == STEP_IDLE || cleans->step == STEP_STORE) {
+            return;
+        }
+    }
     bool wanted = review_goals(cleans, now_us);
-    bool may_start = store_damage(node->store) == 0;
-    if (cleans->step == STEP_IDLE &&
-        (wanted || (may_start && (store_needs_repair(node->store) || is_due(node))))) {
+    if (cleans->step == STEP_IDLE && (wanted || store_needs_repair(node->store) || is_due(node))) {
         cleans->run++;
         cleans->step = STEP_STORE;
     }

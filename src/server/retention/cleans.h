@@ -2,7 +2,7 @@
  * cleans: rewrites the files of this node until they no longer contain data that was erased or
  * removed (store/clean.h). One such cleaning is called a run. A run starts when a client calls
  * keep.clean, within a period after an erasure (clean_delay.h), or at once if the store needs a
- * repair. In a damaged store (store/damage.h), only keep.clean starts one.
+ * repair. A damaged store (store/damage.h) is not rewritten, and keep.clean fails.
  *
  * A run first rewrites the files of the store. Then the Raft log, whose commands also contain the
  * data, deletes all segments that exist at that time. The log can do this only after new entries

@@ -191,6 +191,26 @@ class Transfers(Damage):
         self.await_damaged()
 
 
+class LastIntactMember(Damage):
+    nodes = 3
+
+    def test_it_alone_is_cleaned_and_it_is_not_rebuilt(self):
+        for n in 1, 2:
+            self.flip(n)
+            self.scrub(n)
+        self.await_damaged(1, 2)
+        self.cluster.leader([3])
+        self.ctl("order", "create", "erased", "sale")
+        self.ctl("order", "forget", "erased", "--reason", "test")
+        errors = self.ctl("keep", "clean", status=1).stderr
+        self.assertEqual(re.findall(r"Member (\d) cannot clean .*damaged-store.md", errors), ["1", "2"])
+        self.assertEqual([self.logged(n, "store_cleaned") for n in (1, 2, 3)], [0, 0, 1])
+
+        self.assertIn("last intact store", self.ctl("member", "rebuild", 3, status=1).stderr)
+        self.rebuild(1)
+        self.await_damaged(2)
+
+
 class AllMembers(Damage):
     nodes = 3
 

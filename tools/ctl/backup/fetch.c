@@ -106,20 +106,13 @@ plan_attempt_after_damage(struct backup_fetch *fetch)
     return fetch->must_repeat;
 }
 
-static bool
-is_damage(const struct qo_result *result)
-{
-    const char *what = qo_result_failure(result)->what;
-    return what != NULL && strcmp(what, "intact_store") == 0;
-}
-
 /* Handles a failed request to the node that sends the backup. Returns whether to start the backup
  * again. That requires a remaining attempt and one of two causes: the node has restarted, or it
  * does not answer and was not chosen with --node. */
 static bool
 plan_new_attempt(struct backup_fetch *fetch, const struct qo_result *result)
 {
-    if (is_damage(result)) {
+    if (ctl_is_store_damaged(qo_result_failure(result))) {
         return plan_attempt_after_damage(fetch);
     }
     enum qo_code code = qo_result_code(result);
@@ -139,7 +132,7 @@ plan_new_attempt(struct backup_fetch *fetch, const struct qo_result *result)
 static int
 report_fetch_failure(struct backup_fetch *fetch, const char *node, const struct qo_result *result)
 {
-    if (is_damage(result)) {
+    if (ctl_is_store_damaged(qo_result_failure(result))) {
         fprintf(stderr, "quorderctl: %s: %s\n", node, qo_result_failure(result)->message);
         return EXIT_ERROR;
     }

@@ -28,6 +28,8 @@ int ctl_report_in_json(const struct ctl *ctl, enum qo_outcome outcome,
 void ctl_explain_failure(struct ctl *ctl, enum qo_outcome outcome, const struct qo_failure *failure,
                          const char *request_id);
 int ctl_exit_status(enum qo_outcome outcome, enum qo_code code);
+/* Returns whether a node has rejected the request because its store is damaged. */
+bool ctl_is_store_damaged(const struct qo_failure *failure);
 /* Returns whether the request failed because a TLS certificate was rejected, in which case a retry
  * is useless. */
 bool ctl_rejects_certificate(const struct qo_failure *failure);

@@ -102,7 +102,7 @@ class NotFound(Refused):
 
     number, code = 200, "not_found"
     # The kind of the object, such as "order", "machine", "version", "state", "attribute", "subscription",
-    # "history" or "hold".
+    # "history" or "hold". "intact_store" if the node's store is damaged.
     what: str
 
 

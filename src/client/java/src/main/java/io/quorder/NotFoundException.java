@@ -12,7 +12,7 @@ public final class NotFoundException extends RefusedException {
 
   /**
    * The kind of the object, such as "order", "machine", "version", "state", "attribute",
-   * "subscription", "history" or "hold".
+   * "subscription", "history" or "hold". "intact_store" if the node's store is damaged.
    */
   public String what() {
     return fields().string("what");

@@ -25,7 +25,7 @@ struct reader {
     struct buf piece, text;
     struct buf found; /* The files so far, as struct manifest_file. */
     struct table_check check;
-    char damaged_table[MANIFEST_NAME_MAX + 1]; /* The first one, or "". */
+    char damaged_table[MANIFEST_NAME_MAX + 1]; /* The latest one, or "". */
     char *why;
 };
 
@@ -111,14 +111,17 @@ check_sink(struct reader *reader, bool done)
 static bool
 check_table(struct reader *reader, struct table_file file, uint64_t offset)
 {
+    const struct archive_sink *sink = reader->sink;
     uint64_t number = table_number(reader->file.name);
-    if (number == 0 || reader->damaged_table[0] != '\0') {
+    if (number == 0 || strcmp(reader->damaged_table, reader->file.name) == 0) {
         return true;
     }
     enum table_verdict verdict =
         table_check_part(&reader->check, number, file, offset, PIECE_BYTES);
     if (verdict == TABLE_DAMAGED) {
         memcpy(reader->damaged_table, reader->file.name, sizeof reader->damaged_table);
+        return sink == NULL || sink->mark_damaged == NULL ||
+               check_sink(reader, sink->mark_damaged(sink->context));
     }
     return verdict != TABLE_UNREAD ||
            report_failure(reader, "%s cannot be read: %s", reader->file.name, strerror(errno));

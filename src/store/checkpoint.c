@@ -17,6 +17,7 @@
 #include "common/log.h"
 #include "rocks/directories.h"
 #include "rows.h"
+#include "store/damage.h"
 #include "store/files.h"
 #include "store_state.h"
 
@@ -209,6 +210,7 @@ store_open_copy(struct store *store, const char *cluster_id)
     checkpoint_path(database, directory, STORE_DATABASE);
     directory_make(directory);
     rocks_checkpoint(store->rocks, database);
+    (void)store_mark_checkpoint(store, database);
     return store_open(&options);
 }
 

@@ -15,6 +15,7 @@
 #include "machine/machine.h"
 #include "rocks/directories.h"
 #include "rows.h"
+#include "store/damage.h"
 #include "store/members.h"
 #include "store/registry.h"
 #include "store_state.h"
@@ -127,6 +128,7 @@ store_open(const struct store_options *options)
                                .filter = removal_filter,
                                .filter_context = store};
     store->rocks = rocks_open(database, &store->options);
+    store_review_damage(store);
     store->fetchers = fetchers_open(store->rocks, options->fetchers);
 
     identity_check(store, options);

@@ -9,6 +9,7 @@
 #include "backup/archive.h"
 #include "common/assert.h"
 #include "common/progress.h"
+#include "store/damage.h"
 #include "store/files.h"
 
 struct extraction {
@@ -54,12 +55,27 @@ end_file(void *context)
     return files_finish(extraction->database, extraction->name);
 }
 
+/* The backups of earlier releases have no findings. */
+static bool
+write_finding(void *context)
+{
+    const struct extraction *extraction = context;
+    char name[STORE_FILE_NAME_MAX + 1];
+    (void)snprintf(name, sizeof name, "%06" PRIu64 STORE_FINDING_SUFFIX,
+                   table_number(extraction->name));
+    return files_write(extraction->database, name, 0, BYTES_NONE) &&
+           files_finish(extraction->database, name);
+}
+
 bool
 extract_archive(const char *archive, const char *database, bool accepts_damage, char *why_out)
 {
     struct extraction extraction = {.database = database};
-    const struct archive_sink sink = {
-        .context = &extraction, .begin = begin_file, .put = put_bytes, .end = end_file};
+    const struct archive_sink sink = {.context = &extraction,
+                                      .begin = begin_file,
+                                      .put = put_bytes,
+                                      .end = end_file,
+                                      .mark_damaged = write_finding};
     struct manifest manifest;
     struct stat found;
     if (!files_make_directory(database)) {

@@ -13,6 +13,7 @@
 
 #include "common/directory.h"
 #include "lost/report.h"
+#include "store/damage.h"
 #include "store/files.h"
 
 /* In shared memory. */
@@ -123,6 +124,7 @@ replayer_prepare(struct replayer *replayer, struct store *store,
                    options->directory);
     (void)snprintf(database, sizeof database, "%s/" STORE_DATABASE, job->scratch);
     store_checkpoint_for(store, STORE_FOR_BACKUP, &point, checkpoint);
+    (void)store_mark_checkpoint(store, checkpoint);
     replayer->is_prepared = files_make_directory(job->scratch) && files_move(checkpoint, database);
 }
 

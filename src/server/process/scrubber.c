@@ -172,7 +172,6 @@ scrubber_open(struct node *node)
     scrubber.record.completed_us = clock_wall_us();
     load_record();
     scrubber.completed_us = scrubber.record.completed_us;
-    store_review_damage(node->store);
     consensus_set_damaged(node->consensus, store_damage(node->store) != 0);
 }
 

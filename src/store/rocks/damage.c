@@ -67,7 +67,7 @@ record_finding(struct store *store, uint64_t number)
         return false;
     }
     (void)directory_sync(database);
-    atomic_store(&store->damaged_table, number);
+    store_review_damage(store);
     return true;
 }
 
@@ -107,13 +107,39 @@ review_findings(const struct store *store, const char *checkpoint)
     return review.lowest;
 }
 
+static void
+find_damaged_families(const struct store *store, bool is_damaged_out[FAMILIES])
+{
+    const rocksdb_livefiles_t *files = rocksdb_livefiles(store->rocks->db);
+    for (int i = 0; i < rocksdb_livefiles_count(files); i++) {
+        const struct table_paths paths =
+            paths_of(store, NULL, table_number(rocksdb_livefiles_name(files, i)));
+        if (is_gone(paths.finding)) {
+            continue;
+        }
+        const char *name = rocksdb_livefiles_column_family_name(files, i);
+        for (enum family family = 0; family < FAMILIES; family++) {
+            is_damaged_out[family] |= strcmp(name, rocks_family_names[family]) == 0;
+        }
+    }
+    rocksdb_livefiles_destroy(files);
+}
+
 void
 store_review_damage(struct store *store)
 {
-    /* A finding that another thread has just recorded may be missing from the listing. */
-    uint64_t before = store_damage(store);
-    (void)atomic_compare_exchange_strong(&store->damaged_table, &before,
-                                         review_findings(store, NULL));
+    bool is_damaged[FAMILIES] = {false};
+    /* The lock also covers the listing, so that an older one cannot undo a new finding. */
+    pthread_mutex_lock(&store->rocks->switching);
+    uint64_t lowest = review_findings(store, NULL);
+    if (lowest != 0) {
+        find_damaged_families(store, is_damaged);
+    }
+    for (enum family family = 0; family < FAMILIES; family++) {
+        rocks_suspend_compactions(store->rocks, family, is_damaged[family]);
+    }
+    atomic_store(&store->damaged_table, lowest);
+    pthread_mutex_unlock(&store->rocks->switching);
 }
 
 bool

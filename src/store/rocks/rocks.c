@@ -10,6 +10,8 @@
 
 #include "common/assert.h"
 #include "common/clock.h"
+#include "directories.h"
+#include "store/damage.h"
 
 const char *const rocks_family_names[FAMILIES] = {
     [FAMILY_META] = "default",
@@ -84,6 +86,29 @@ filter_event(void *state, int level, const char *key, size_t key_size, const cha
 
 /* -- Opening ------------------------------------------------------------------------------- */
 
+static void
+count_finding(void *context, const char *name)
+{
+    uint32_t *count = context;
+    *count += strstr(name, STORE_FINDING_SUFFIX) != NULL;
+}
+
+/* Opening starts compactions, but only an open database knows the family of a table. So a finding
+ * suspends all families, until store_review_damage(). */
+static void
+suspend_if_damaged(struct rocks *rocks, const char *directory,
+                   rocksdb_options_t *families[FAMILIES])
+{
+    uint32_t findings = 0;
+    if (access(directory, F_OK) == 0) {
+        directory_names(directory, count_finding, &findings);
+    }
+    for (uint32_t family = 0; findings > 0 && family < FAMILIES; family++) {
+        rocksdb_options_set_disable_auto_compactions(families[family], 1);
+        atomic_store(&rocks->is_suspended[family], true);
+    }
+}
+
 struct rocks *
 rocks_open(const char *directory, const struct rocks_options *options)
 {
@@ -106,11 +131,13 @@ rocks_open(const char *directory, const struct rocks_options *options)
     atomic_init(&rocks->room, options->checks_room ? ROOM_NOT_CHECKED : ROOM_ENOUGH);
     rocks->judge = options->filter;
     rocks->judge_context = options->filter_context;
+    pthread_mutex_init(&rocks->switching, NULL);
     for (uint32_t family = 0; family < FAMILIES; family++) {
         families[family] = rocks_options_of((enum family)family, &chosen, rocks->cache);
         given[family] = families[family];
     }
     if (!options->read_only) {
+        suspend_if_damaged(rocks, directory, families);
         rocks->limiter = limiter_open(families[FAMILY_META], options->compaction_bytes_per_s);
     }
     if (rocks->judge != NULL && !options->read_only) {
@@ -180,6 +207,7 @@ rocks_close(struct rocks *rocks)
         remove_info_log(rocks->read_only);
         mem_free(rocks->read_only);
     }
+    pthread_mutex_destroy(&rocks->switching);
     mem_free(rocks);
 }
 
@@ -540,7 +568,7 @@ compact_once(struct rocks *rocks, enum family family, struct bytes from, struct 
     /* Also rewrites the files that reach the last level meanwhile. An automatic compaction may have
      * written them, which began earlier, and kept rows for a snapshot that has ended since. */
     enum { FORCE_LAST_LEVEL = 2 };
-    if (rocks_compaction_pauses(rocks)) {
+    if (rocks_compaction_pauses(rocks) || atomic_load(&rocks->is_suspended[family])) {
         return false;
     }
     rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();

@@ -192,6 +192,12 @@ store_damage(const struct store *store)
     return 0;
 }
 
+void
+store_review_damage(struct store *store)
+{
+    (void)store;
+}
+
 bool
 store_mark_checkpoint(struct store *store, const char *checkpoint)
 {

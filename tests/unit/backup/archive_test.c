@@ -109,7 +109,7 @@ static void
 is_read_as_written(void **state)
 {
     struct received received = {.count = 0};
-    const struct archive_sink sink = {&received, begin_file, put_bytes, end_file};
+    const struct archive_sink sink = {&received, begin_file, put_bytes, end_file, NULL};
     struct manifest manifest;
     char why[ARCHIVE_WHY_MAX] = "";
     uint32_t count;

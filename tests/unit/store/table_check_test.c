@@ -1,17 +1,22 @@
 /*
  * Goal: the check passes every kind of table that a store writes, and finds a flipped bit in any of
  *     its blocks. The scrub records a finding, which ends with the damage or with the table.
+ *     Until then, its family is not compacted, and writes do not stall.
  * Method: flush and compact a real RocksDB, with whole and with partitioned filters. Flip random
  *     bits, at shorter distances than the size of any block.
  */
 #include "support/test.h"
 
 #include <fcntl.h>
+#include <sched.h>
+#include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "rocks/rocks_private.h"
 #include "store/damage.h"
 #include "store/files.h"
+#include "store/room.h"
 #include "store_state.h"
 #include "support/seed.h"
 #include "world.h"
@@ -232,6 +237,86 @@ a_finding_ends_with_the_damage_or_the_table(void **state)
     world_copy(directory, NULL);
 }
 
+static uint64_t
+count_flushed(struct store *store, enum family family)
+{
+    char *text = rocksdb_property_value_cf(store->rocks->db, store->rocks->families[family],
+                                           "rocksdb.num-files-at-level0");
+    uint64_t count = strtoull(text, NULL, 10);
+    rocksdb_free(text);
+    return count;
+}
+
+static void
+await_compaction(struct store *store, enum family family, uint64_t flushed)
+{
+    while (count_flushed(store, family) >= flushed) {
+        (void)sched_yield();
+    }
+}
+
+static void
+flush_rows(struct store *store, enum family family, uint32_t flushes)
+{
+    const struct key key = key_event(1);
+    struct batch batch = {0};
+    for (uint32_t i = 0; i < flushes; i++) {
+        batch_put(&batch, family, &key, bytes_text("row"));
+        rocks_write(store->rocks, &batch);
+        store_flush(store);
+        assert_false(rocks_write_waits(store->rocks));
+    }
+    batch_free(&batch);
+}
+
+/* Writes a finding for a table of a family, which stays intact. */
+static void
+mark_family(struct store *store, enum family family, char finding_out[PATH_BYTES])
+{
+    const rocksdb_livefiles_t *files = rocksdb_livefiles(store->rocks->db);
+    int i = 0;
+    while (strcmp(rocksdb_livefiles_column_family_name(files, i), rocks_family_names[family]) !=
+           0) {
+        i++;
+    }
+    (void)snprintf(finding_out, PATH_BYTES, "%s/db%s.damaged", directory,
+                   rocksdb_livefiles_name(files, i));
+    rocksdb_livefiles_destroy(files);
+    assert_int_equal(close(open(finding_out, O_WRONLY | O_CREAT, 0600)), 0);
+    store_review_damage(store);
+}
+
+static void
+a_finding_suspends_the_compactions_of_its_family(void **state)
+{
+    enum { FLUSHES = 130 }; /* Above the limit at which any family stops writes. */
+    const struct store_options options = {
+        .directory = directory, .shards = WORLD_SHARDS, .cluster_id = "c", .checks_room = true};
+    const struct key all = {0};
+    char finding[PATH_BYTES];
+    (void)state;
+    for (enum family family = FAMILY_ORDERS; family <= FAMILY_EVENTS; family++) {
+        world_directory(directory);
+        struct store *store = store_open(&options);
+        flush_rows(store, family, 1);
+        mark_family(store, family, finding);
+        store_check_room(store, UINT64_MAX, 0);
+        flush_rows(store, family, FLUSHES);
+        store_close(store);
+
+        store = store_open(&options);
+        store_check_room(store, UINT64_MAX, 0);
+        assert_false(rocks_compact(store->rocks, family, &all, &all));
+        assert_true(rocks_compact(store->rocks, FAMILY_INDEX, &all, &all));
+        assert_true(count_flushed(store, family) > FLUSHES);
+        assert_int_equal(unlink(finding), 0);
+        store_review_damage(store);
+        await_compaction(store, family, FLUSHES);
+        store_close(store);
+        world_copy(directory, NULL);
+    }
+}
+
 int
 main(void)
 {
@@ -240,6 +325,7 @@ main(void)
         cmocka_unit_test(finds_flips_in_compressed_tables),
         cmocka_unit_test(finds_flips_in_a_table_without_data_blocks),
         cmocka_unit_test(a_finding_ends_with_the_damage_or_the_table),
+        cmocka_unit_test(a_finding_suspends_the_compactions_of_its_family),
     };
     seed = seed_init();
     return cmocka_run_group_tests_name("store/table_check", tests, NULL, NULL);

@@ -58,6 +58,7 @@ struct archive_sink {
     bool (*begin)(void *context, const char *name);
     bool (*put)(void *context, struct bytes bytes);
     bool (*end)(void *context);
+    bool (*mark_damaged)(void *context); /* The current file is a damaged table. May be NULL. */
 };
 
 enum archive_pass {

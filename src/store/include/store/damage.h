@@ -5,7 +5,9 @@
  * and ends with the store. It is copied into checkpoints, and thus marks backups and transfers.
  *
  * Any other read of a damaged block ends the process. So a store with a finding omits the reads
- * that can wait: the sweep, automatic cleanings, and the warming of the cache.
+ * that can wait: the sweep, cleanings, and the warming of the cache. A column family with a damaged
+ * table is not compacted, automatically or manually, though a running compaction continues. Writes
+ * do not stall, but its flushed files pile up, so reads slow down and the disk fills.
  *
  * The simulator replaces these functions. Thread: any; blocks on disk, except for store_damage().
  */
@@ -23,7 +25,8 @@
 /* Returns the number of a table with a finding, or 0 if there is no finding. */
 uint64_t store_damage(const struct store *store);
 
-/* Ends the findings whose tables are gone, and updates store_damage(). */
+/* Ends the findings whose tables are gone, updates store_damage(), and suspends or resumes
+ * compactions. store_open() calls it. */
 void store_review_damage(struct store *store);
 
 /* Appends the numbers (uint64_t) of the current tables, in ascending order. */

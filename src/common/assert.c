@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "log_private.h"
 
+static void (*corruption_handler)(void);
 static _Thread_local struct log_position position;
 static _Thread_local volatile struct log_position *position_mirror;
 
@@ -67,10 +68,19 @@ fatal_reason_text(enum fatal_reason reason)
 }
 
 void
+fatal_handle_corruption(void (*handler)(void))
+{
+    corruption_handler = handler;
+}
+
+void
 qo_fatal(enum fatal_reason reason, const char *format, ...)
 {
     char text[1024], quoted[1536];
     va_list arguments;
+    if (reason == FATAL_CORRUPT && corruption_handler != NULL) {
+        corruption_handler();
+    }
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);

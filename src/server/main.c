@@ -299,6 +299,14 @@ run_rebuild(int count, char **values)
     return 0;
 }
 
+static struct replacement replaced_by_restore;
+
+static void
+undo_replace(void)
+{
+    replace_cancel(&replaced_by_restore);
+}
+
 /* quorderd restore */
 static int
 run_restore(int count, char **values)
@@ -337,17 +345,17 @@ run_restore(int count, char **values)
     check_parent(directory);
     log_set_level(LOG_WARN);
     memory_configure_allocator();
-    struct replacement replacement = {0};
-    if (arguments.replace && !replace_begin(&replacement, directory, why)) {
+    if (arguments.replace && !replace_begin(&replaced_by_restore, directory, why)) {
         exit_with_reason(FATAL_DIRECTORY, why);
     }
+    restore.before_exit = undo_replace;
     bool replays = !arguments.skip_report && (restore.closed || arguments.has_until);
     restore.replayer = replays ? replayer_open(&arguments.history) : NULL;
     bool is_restored = restore_member(&restore, why);
     replayer_close(restore.replayer);
     if (!is_restored) {
-        replace_cancel(&replacement);
-        if (strstr(why, ARCHIVE_DAMAGED_TABLE) != NULL) {
+        undo_replace();
+        if (!restore.accepts_damage && strstr(why, ARCHIVE_DAMAGED_TABLE) != NULL) {
             (void)fprintf(stderr,
                           "quorderd: %s\nNothing was restored. To use the damaged backup, add "
                           "`--accept damage`: the node then exits whenever it reads the damage.\n",

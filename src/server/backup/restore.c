@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "apply/apply.h"
 #include "backup/archive.h"
@@ -52,6 +53,7 @@ struct restore {
     struct applied_point point;      /* The restored state. */
     uint64_t confirmed_seq;          /* See execute_log(). */
     bool is_probe;                   /* The restore only finds `writer`, and leaves no files. */
+    bool uses_damaged;               /* Full backups with a damaged table are not skipped. */
     uint64_t writer;                 /* The epoch that wrote the event or entry of --until. */
     struct next_steps next_steps;
     uint64_t closure;  /* Its id, or 0 with --open. */
@@ -484,9 +486,9 @@ restore_into(struct restore *restore)
     int size =
         snprintf(restore->database, sizeof restore->database, "%s/" STORE_DATABASE, restore->store);
     QO_ASSERT(size > 0 && (size_t)size < sizeof restore->database);
-    bool restored = extract_archive(restore->archive, restore->database,
-                                    restore->options->accepts_damage, restore->why) &&
-                    restore_state(restore);
+    bool restored =
+        extract_archive(restore->archive, restore->database, restore->uses_damaged, restore->why) &&
+        restore_state(restore);
     if (restore->is_probe) {
         consensus_cancel_restore(directory);
         return restored;
@@ -587,6 +589,78 @@ try_full_backups(struct restore *restore)
     return false;
 }
 
+/* -- Damaged full backups ---------------------------------------------------------------------- */
+
+static struct {
+    const struct restore *restore;
+    char refusal[RESTORE_WHY_MAX]; /* Why the intact full backups do not suffice. */
+} last_resort;
+
+/* A store cannot return from a read of a damaged block, so the restore ends here. */
+static _Noreturn void
+exit_for_damage(void)
+{
+    const struct restore *restore = last_resort.restore;
+    (void)fprintf(stderr,
+                  "quorderd: %s cannot be restored, because the restore needs a damaged block.\n",
+                  restore->archive);
+    if (restore->is_directory) {
+        (void)fprintf(stderr, "Without damaged backups: %s.\n", last_resort.refusal);
+    } else {
+        (void)fprintf(stderr, "Restore an earlier, intact full backup instead.\n");
+    }
+    consensus_cancel_restore(restore->options->directory);
+    restore->options->before_exit();
+    _exit(FATAL_DIRECTORY);
+}
+
+/* Reports whether a full backup that the failed restore has skipped might let it succeed. */
+static bool
+may_need_damaged(const struct restore *restore)
+{
+    bool has_skipped = strstr(restore->why, ARCHIVE_DAMAGED_TABLE) != NULL;
+    for (uint32_t i = 0; i < restore->series.damaged_count; i++) {
+        has_skipped |= strstr(restore->series.damaged[i].why, ARCHIVE_DAMAGED_TABLE) != NULL;
+    }
+    /* An omitted one may be intact. A report shows that the state itself was restored. */
+    return has_skipped && restore->omitted.size == 0 && restore->report == NULL;
+}
+
+static struct restore
+new_restore(const struct restore_options *options, char *why_out)
+{
+    return (struct restore){
+        .options = options, .until = options->until, .identity = options->identity, .why = why_out};
+}
+
+static void
+free_restore(struct restore *restore)
+{
+    manifest_free(&restore->manifest);
+    buf_free(&restore->omitted);
+    json_decref(restore->report);
+    next_steps_free(&restore->next_steps);
+    series_close(&restore->series);
+}
+
+/* Starts again, because the series has dropped the damaged full backups. */
+static bool
+try_damaged_backups(struct restore *restore)
+{
+    last_resort.restore = restore;
+    (void)snprintf(last_resort.refusal, sizeof last_resort.refusal, "%s", restore->why);
+    free_restore(restore);
+    *restore = new_restore(restore->options, restore->why);
+    restore->uses_damaged = true;
+    *restore->options->differs_out = false;
+    fatal_handle_corruption(exit_for_damage);
+    bool restored = open_backup(restore) && try_full_backups(restore);
+    fatal_handle_corruption(NULL);
+    return restored;
+}
+
+/* -- The command ------------------------------------------------------------------------------- */
+
 static void
 print_instant(const struct restore_options *options)
 {
@@ -604,13 +678,14 @@ print_instant(const struct restore_options *options)
 bool
 restore_member(const struct restore_options *options, char *why_out)
 {
-    struct restore restore = {
-        .options = options, .until = options->until, .identity = options->identity, .why = why_out};
+    struct restore restore = new_restore(options, why_out);
     static_assert(RESTORE_WHY_MAX >= CONSENSUS_TEXT_MAX && RESTORE_WHY_MAX >= ARCHIVE_WHY_MAX,
                   "every reason fits");
     print_instant(options);
     bool restored = open_backup(&restore) && try_full_backups(&restore);
-    manifest_free(&restore.manifest);
+    if (!restored && options->accepts_damage && may_need_damaged(&restore)) {
+        restored = try_damaged_backups(&restore);
+    }
     if (restore.omitted.size > 0) {
         report_omitted(&restore);
     }
@@ -626,9 +701,6 @@ restore_member(const struct restore_options *options, char *why_out)
         next_steps_print(&restore.next_steps, restore.report, options->directory,
                          options->identity.members_count);
     }
-    buf_free(&restore.omitted);
-    json_decref(restore.report);
-    next_steps_free(&restore.next_steps);
-    series_close(&restore.series);
+    free_restore(&restore);
     return restored;
 }

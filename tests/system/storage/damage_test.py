@@ -211,6 +211,25 @@ class LastIntactMember(Damage):
         self.await_damaged(2)
 
 
+class RecentEvents(Damage):
+    def test_the_node_survives_its_backups_and_a_restore_names_the_intact_state(self):
+        intact_seq = self.create_order()
+        self.ctl("backup", "create", self.backups)
+        self.flip(1, "events")
+        self.scrub(1)
+        for _ in range(6):  # Each backup flushes, and four flushed files of events start a compaction.
+            self.create_order()
+            self.ctl("backup", "create", self.backups, status=8)
+
+        failed = self.restore(self.backups, "--accept", "damage")  # Opening a store reads the recent events.
+        self.assertEqual(failed.returncode, 11, failed.stderr)
+        self.assertIn("cannot be restored", failed.stderr)
+        self.assertNotIn("rebuild", failed.stderr)
+        self.assertEqual(list(self.place.glob("restored/*")), [])
+        until = re.search(r"`--until (\S+)`", failed.stderr)[1]
+        self.assertEqual(self.restored_seq(self.backups, "--until", until), intact_seq)
+
+
 class AllMembers(Damage):
     nodes = 3
 
@@ -255,8 +274,9 @@ class Backups(Damage):
         self.assertIn("the last intact full backup", self.log.read_text())
         self.assertEqual({str(one) for one in self.backups.glob("*.tar")}, {str(intact), damaged})
         self.assertIn(table, self.ctl("backup", "verify", self.backups, status=1).stderr)
-        self.assertEqual(self.restored_seq(self.backups), last)
-        self.assertEqual(list((self.place / "restored").rglob("*.damaged")), [])
+        for consent in (), ("--accept", "damage"):
+            self.assertEqual(self.restored_seq(self.backups, *consent), last)
+            self.assertEqual(list((self.place / "restored").rglob("*.damaged")), [])
 
         intact.unlink()
         for source in self.backups, damaged:

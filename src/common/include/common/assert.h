@@ -86,6 +86,10 @@ fatal_of_path(int error)
     }
 }
 
+/* Makes qo_fatal() first call `handler` for FATAL_CORRUPT. The handler may exit. NULL removes it.
+ * Thread: main, while no store is open. */
+void fatal_handle_corruption(void (*handler)(void));
+
 /* Logs the reason and ends the process with its exit status. Nothing is flushed or closed:
  * everything that was acknowledged is durable already. */
 _Noreturn void qo_fatal(enum fatal_reason reason, const char *format, ...)

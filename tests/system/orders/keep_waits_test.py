@@ -183,3 +183,15 @@ class Waits(harness.Test):
         self.advance(1)
         self.assertEqual(self.wait(), (self.name, deadline))
         self.assertEqual(self.work(), ["cancel"])
+
+    def test_events_of_other_machines_cause_no_delay(self):
+        self.define("keep: 1d")
+        self.consume(events=["note"])
+        quiet, self.name = self.name, "busy"
+        self.define("")
+        self.create("live")
+        self.add_notes(60_000)
+        self.name = quiet
+        self.cancel("a")
+        self.cluster.advance(DAY + 1)
+        self.assertEqual((self.get("a"), self.consumer("stopped")), (None, [None]))

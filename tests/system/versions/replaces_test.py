@@ -148,14 +148,14 @@ class Replaces(harness.Test):
         self.ctl("order", "amend", f"{self.name}/b", "-a", "price:=20", "--expect-version=3", "--reason=r")
         self.ctl("machine", "migrate", self.name, "--accept=replaced", "--refused=/dev/full", status=1)
         self.assertEqual(self.get("a")["machine_version"], 2)
-        self.file.unlink()
+        self.file.write_text('{"id": "x/torn", "before": null}')  # Without a line break.
         self.assertIn("1 order migrated", self.migrate("--limit=1", accept="replaced"))
         self.migrate("--dry-run", accept="replaced")
         self.assertIn("1 order migrated to version 3, 0 left", self.migrate(accept="replaced"))
-        self.assertEqual(self.rows("before"), {"a": [{"price": 10}], "b": [{"price": 20}]})
+        self.assertEqual(self.rows("before"), {"torn": [None], "a": [{"price": 10}], "b": [{"price": 20}]})
         self.assertEqual(self.values("ab"), [(3, {"price": 10}), (3, {"price": 20})])
         self.migrate(accept=None)
-        self.assertEqual(len(self.file.read_text().splitlines()), 2)
+        self.assertEqual(len(self.file.read_text().splitlines()), 3)
 
     def test_a_value_that_was_dropped_on_purpose(self):
         both = f"note: {STRING}, junk: {STRING}"

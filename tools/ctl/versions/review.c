@@ -229,8 +229,9 @@ finish_order(void *context, void *item, const struct qo_result *result)
     }
 }
 
+/* Returns the lines of the file as keys. Ends a last line that a full disk has cut off. */
 static json_t *
-read_rows(const char *path)
+read_rows(const char *path, FILE *appended)
 {
     json_t *rows = json_object();
     struct stat found;
@@ -243,6 +244,9 @@ read_rows(const char *path)
         size_t room = 0;
         while (getline(&line, &room, file) > 0) {
             (void)json_object_setn_new_nocheck(rows, line, strcspn(line, "\n"), json_true());
+            if (feof(file)) {
+                (void)fputc('\n', appended);
+            }
         }
         free(line);
         (void)fclose(file);
@@ -264,7 +268,7 @@ review_open(struct ctl *ctl, const struct machine *latest, struct hazard_report 
         (void)setvbuf(review->skips.file, NULL, _IOLBF, 0);
     }
     review->skips.prints_all = is_final && review->skips.file == NULL;
-    review->rows = read_rows(ctl->refused_path);
+    review->rows = read_rows(ctl->refused_path, review->skips.file);
     review->ctl = review->orders.ctl = review->histories.ctl = ctl;
     review->orders.context = review->histories.context = review;
     review->orders.finish = finish_order;

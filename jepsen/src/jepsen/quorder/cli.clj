@@ -102,7 +102,7 @@
    [nil "--program FILE" "quorderd on this host" :default (str build "/src/server/quorderd")]
    [nil "--old FILE" "quorderd of an earlier release, for update"]
    [nil "--ctl FILE" "quorderctl on this host" :default (str build "/tools/ctl/quorderctl")]
-   [nil "--libraries DIRECTORY" "Where lost_writes.so and wrong_clock.so are, for lost-writes, clock and jump"
+   [nil "--libraries DIRECTORY" "Where lost_writes.so and wrong_clock.so are, for the faults that need them"
     :default (str build "/tests/support")]
    [nil "--flags WORDS" "More arguments for quorderd" :default ""]
    [nil "--concurrency NUMBER" "Number of clients; with an n, for each node"

@@ -110,8 +110,8 @@
   "Returns the names of the libraries that these faults need."
   [faults]
   (cond-> []
-    (:lost-writes faults)        (conj "lost_writes")
-    (some faults [:clock :jump]) (conj "wrong_clock")))
+    (:lost-writes faults)                    (conj "lost_writes")
+    (some faults [:clock :jump :right-jump]) (conj "wrong_clock")))
 
 (defn- environment
   "Returns the environment of the node's process, as arguments for env(1)."
@@ -167,7 +167,7 @@
       (c/exec :chmod :+x (binary node) (runner node) (damager node))
       (doseq [name (preloaded faults)]
         (c/upload (str libraries "/" name ".so") (library node name)))
-      (write-clock! node 0)
+      (write-clock! node (clocks/initial-s faults))
       ; The clients have no tokens. The earlier release does not know --insecure, and does not need it.
       (apply c/exec (binary node) :init (first-member nodes node) (when-not (:update faults) [:--insecure]))
       (when (:disk-full faults)
@@ -307,8 +307,8 @@
 
 (defn set-clock!
   "Makes the clock of the running node jump, so that it is `ahead-s` seconds ahead."
-  [{:keys [clocks]} ahead-s _ node]
-  (if (= ahead-s (get @clocks node 0))
+  [{:keys [clocks faults]} ahead-s _ node]
+  (if (= ahead-s (get @clocks node (clocks/initial-s faults)))
     :unchanged
     (do (swap! clocks assoc node ahead-s)
         (c/su (write-clock! node ahead-s))

@@ -14,17 +14,17 @@
                             [damage :as damage]
                             [delay :as delay]
                             [db :as db]
+                            [jumps :as jumps]
                             [members :as members]
                             [update :as update]
                             [wait :as wait]]
-            [jepsen.quorder.models [clocks :as clocks]
-                                   [final :as final]
+            [jepsen.quorder.models [final :as final]
                                    [node-log :as node-log]]))
 
 (def faults
   "The values of --nemesis. The workload `restore` adds :restore."
-  #{:kill :pause :partition :one-way :ring :delay :lost-writes :half-segments :damage :clock :jump :disk-full
-    :members :update})
+  #{:kill :pause :partition :one-way :ring :delay :lost-writes :half-segments :damage :clock :jump :right-jump
+    :disk-full :members :update})
 
 ;; Cuts in the network ----------------------------------------------------------------------------
 
@@ -110,10 +110,6 @@
   (node-package opts [:wrong-clock :right-clock] [:one]
                 #(db/set-clock! db (rand-nth [-4 -2 2 4]) %1 %2) (partial db/set-clock! db 0)))
 
-(defn- jump-package [{:keys [db nemesis] :as opts}]
-  (node-package opts [:jump-clock :return-clock] [:one :majority :majority :all :all]
-                #(db/set-clock! db (rand-nth (clocks/jumps nemesis)) %1 %2) (partial db/set-clock! db 0)))
-
 (defn- damage-package [{:keys [interval] :as opts}]
   {:nemesis         (damage/nemesis opts)
    :generator       (->> (gen/flip-flop (gen/repeat {:type :info, :f :damage})
@@ -162,7 +158,8 @@
       (:disk-full nemesis)                       (conj (disk-package opts))
       (:delay nemesis)                           (conj (delay-package opts))
       (:clock nemesis)                           (conj (clock-package opts))
-      (:jump nemesis)                            (conj (jump-package opts))
+      (:jump nemesis)                            (conj (jumps/wrong-package opts))
+      (:right-jump nemesis)                      (conj (jumps/right-package opts))
       (:damage nemesis)                          (conj (damage-package opts))
       (:restore nemesis)                         (conj (restore-package opts))
       (:members nemesis)                         (conj (members-package opts))
@@ -212,6 +209,7 @@
      :ends-by-disk    (count (logged test (re-pattern (str "(" node-log/ended-by-disk ")"))))
      :log-bytes-lost  (reduce + (map parse-long (logged test node-log/lost-log-bytes)))
      :doubts          (count (logged test #"( time_doubted )"))
+     :accepted-times  (times :accepted)
      :graces          (count (logged test #"( timeouts_delayed )"))
      :leaders         (count (logged test #"( leading )"))}))
 
@@ -219,7 +217,8 @@
   "Maps each fault to the counters of `happened` that prove that the fault took effect."
   {:kill [:kills :store-restarts], :pause [:pauses], :partition [:cuts], :one-way [:cuts], :ring [:cuts]
    :delay [:delays], :lost-writes [:log-bytes-lost :store-restarts], :damage [:damages]
-   :clock [:wrong-clocks], :jump [:wrong-clocks :doubts], :disk-full [:disks-low], :members [:joins]
+   :clock [:wrong-clocks], :jump [:wrong-clocks :doubts], :right-jump [:doubts :accepted-times]
+   :disk-full [:disks-low], :members [:joins]
    :restore [:restores], :update [:upgrades], :half-segments [:half-segments], :grace [:graces]})
 
 (defn checker

@@ -41,8 +41,9 @@
                :value (assoc value :events (rpc/history! (first nodes) {:id (id (:order value))})
                                    :read-at (* 1000 (System/currentTimeMillis)))))
 
-      (rpc/complete op :write
-        (let [{:keys [order note last-moment]} value]
+      (let [{:keys [order note last-moment]} value
+            op                               (assoc op :began-at (* 1000 (System/currentTimeMillis)))]
+        (rpc/complete op :write
           (when last-moment
             (await-deadline! (first nodes) order))
           (assoc op :type :ok

@@ -56,9 +56,31 @@
     (is (true? (:valid? (read-at last-at))))
     (is (= #{:from-the-future} (set (map :fault (:wrong (read-at (- last-at (* clocks/hour-s 1000000))))))))))
 
+(deftest timers-after-a-right-jump
+  (let [now    (* 3 clocks/hour-s 1000000)
+        later  (+ now timers/notice-us 1)
+        step   {:process :nemesis, :type :info, :f :correct-clock, :done-at now}
+        faults (fn [majority? type began-at armed-at]
+                 (->> [(assoc step :majority? majority?)
+                       {:type type, :f :arm_long, :value {:order 0, :note "n1"}, :began-at began-at}
+                       {:type  :ok, :f :history
+                        :value {:order  0
+                                :events [{:event "arm_long", :to "LONG", :at armed-at, :request_id "n1"}
+                                         {:event "fire", :to "IDLE", :at (+ later 3000000), :actor "timer"}]}}]
+                      timers/judge :wrong (map :fault)))]
+    (are [expected majority? type began-at armed-at] (= expected (faults majority? type began-at armed-at))
+      []               true  :ok   later later
+      [:from-the-past] true  :ok   later 0
+      [:from-the-past] true  :info later 0
+      []               true  :ok   now   0    ; The leader may not have noticed the jump.
+      []               false :ok   later 0))) ; One corrected clock has no effect.
+
 (deftest wrong-clocks
-  (is (= ["-004" "+000" "+03h" "+01y"] (map clocks/text (into [-4 0] (clocks/jumps #{:jump :pause})))))
-  (is (= [clocks/year-s] (clocks/jumps #{:jump :kill}))))
+  (let [texts (fn [faults] (for [[target ahead-s] (clocks/jumps faults)] [target (clocks/text ahead-s)]))
+        on    (fn [text] [[:one text] [:majority text] [:all text]])]
+    (is (= (concat (on "+03h") (on "+01y")) (texts #{:jump :pause})))
+    (is (= (on "+01y") (texts #{:jump :kill}))))
+  (is (= ["-004" "+000" "-03h"] (map clocks/text [-4 (clocks/initial-s #{:jump}) (clocks/initial-s #{:right-jump})]))))
 
 (deftest appends-that-were-not-read-again
   (let [appends (for [k [1 2]] {:type :ok, :value [[:append k 7]]})

@@ -216,7 +216,7 @@ function(simulation_finds_mistake mistake seeds)
     list(TRANSFORM arg_UNPARSED_ARGUMENTS REPLACE "^([^/]+)/.*" "${src}/\\1" OUTPUT_VARIABLE modules)
     add_executable(quorder_simulation_${name} EXCLUDE_FROM_ALL ${sources})
     target_include_directories(quorder_simulation_${name} PRIVATE ${modules})
-    target_link_libraries(quorder_simulation_${name} PRIVATE qo_simulation qo_wire qo_flags)
+    target_link_libraries(quorder_simulation_${name} PRIVATE qo_simulation qo_flags)
     target_compile_definitions(quorder_simulation_${name} PRIVATE QO_MUTANT_${mistake})
     add_dependencies(mutants quorder_simulation_${name})
     simulation_test(finds_${name} quorder_simulation_${name}

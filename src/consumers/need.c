@@ -107,16 +107,28 @@ examine_stream(struct search *search)
     struct consumer_state *state = &search->state;
     uint64_t position = consumer_state_lowest_position(state);
     uint64_t first = position > search->from ? position : search->from;
-    for (uint64_t seq = first; seq < search->need.seq; seq++) {
+    if (first >= search->need.seq) {
+        return;
+    }
+    const struct registry *registry = store_registry(store_view_store(state->view));
+    struct store_events *events = store_events_begin(state->view, first, false);
+    struct bytes encoded;
+    uint64_t seq;
+    if (search->need.seq - first > QO_CONSUMER_REMOVED_MAX) {
+        search->need.seq = first + QO_CONSUMER_REMOVED_MAX;
+    }
+    while (store_events_next(events, &seq, &encoded) && seq < search->need.seq) {
         struct event_record event;
-        if (seq - first == QO_CONSUMER_REMOVED_MAX) {
-            search->need.seq = seq;
-        } else if (read_candidate(search, seq, &event) &&
-                   seq >= state->shards[event.shard].position &&
-                   consumer_state_selects(state, &event)) {
+        if (!event_record_decode(seq, encoded, &event)) {
+            qo_fatal(FATAL_CORRUPT, "an event does not decode");
+        }
+        if (registry_get(registry, REGISTRY_PUBLISHED, event.definition)->machine_number ==
+                search->machine &&
+            seq >= state->shards[event.shard].position && consumer_state_selects(state, &event)) {
             note_need(search, &event);
         }
     }
+    store_events_end(events);
 }
 
 static bool

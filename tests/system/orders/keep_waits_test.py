@@ -34,6 +34,7 @@ class Waits(harness.Test):
 
     def consume(self, **options):
         self.call("consumer.put", name=self.name, machines=[self.name], retry_ms=[], **options)
+        self.addCleanup(self.call, "consumer.remove", name=self.name)  # It would slow later removals.
 
     def create(self, order):
         return self.call("order.create", id=f"{self.name}/{order}", machine=self.name,

@@ -93,7 +93,7 @@ uint32_t
 machine_level(struct bytes compiled)
 {
     QO_PRE(compiled.size > COMPILED_HEADER_SIZE);
-    return compiled.data[0] >= COMPILED_FORMAT_10        ? FEATURE_REPLACES
+    return compiled.data[0] >= COMPILED_FORMAT_10        ? FEATURE_FORMAT_10
            : compiled.data[0] >= COMPILED_FORMAT_9       ? FEATURE_ADD_MONTHS
            : compiled.data[0] >= COMPILED_FORMAT_8       ? FEATURE_LATE_RENAMES
            : compiled.data[0] >= COMPILED_FORMAT_7       ? FEATURE_MIGRATIONS

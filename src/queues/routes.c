@@ -177,12 +177,14 @@ routes_deliver(struct scan *scan, const struct cohort *cohort)
         if (!indexes_find_value(indexes, record->attributes, name, &held)) {
             continue;
         }
-        match_values_read(MATCH_ITEMS | MATCH_LOOSE, record->attributes, held.name, &values);
+        match_values_read(MATCH_ITEMS | MATCH_NAMES | MATCH_LOOSE, record->attributes, held.name,
+                          &values);
         for (uint32_t i = 0; i < values.count; i++) {
             count += deliver_by_hash(scan, cohort, indexes, hash_value(name, values.of[i]));
         }
         match_values_free(&values);
-        if (held.type == VALUE_LIST || held.type == VALUE_NIL) { /* No index has these values. */
+        /* A take can also match the whole value. */
+        if (held.type == VALUE_LIST || held.type == VALUE_MAP || held.type == VALUE_NIL) {
             count += deliver_by_hash(scan, cohort, indexes, hash_value(name, held.value));
         }
     }

@@ -10,6 +10,7 @@
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/log.h"
+#include "lists/balance.h"
 #include "lists/late.h"
 #include "rows.h"
 #include "store/forget.h"
@@ -139,7 +140,15 @@ is_current_row(struct store *store, struct bytes key, struct buf *encoded)
     if (!order_record_decode(buf_bytes(encoded), &record)) {
         qo_fatal(FATAL_CORRUPT, "store: order '%.*s' does not decode", BYTES_FORMAT(row.id));
     }
-    return index_has_key(store, row, &record, key);
+    struct buf keys = {0};
+    bool is_found = false;
+    index_list_keys(store, row, row.id, &record, &keys);
+    for (size_t at = 0; !is_found && at < keys.size; at += sizeof(struct key)) {
+        const struct key *own = (const void *)(keys.data + at);
+        is_found = bytes_equal(key, bytes_make(own->bytes, own->size));
+    }
+    buf_free(&keys);
+    return is_found;
 }
 
 /* Returns whether the row was deleted. The first check needs no lock, so commits wait only for the
@@ -170,12 +179,15 @@ delete_stale_rows(struct store *store, const struct key *prefix)
     struct key next = *prefix, end = key_behind_prefix(prefix, prefix->size);
     const struct rocks_range range = {.family = FAMILY_INDEX, .end = &end, .passing = true};
     struct buf encoded = {0};
+    struct balance balance = {0};
     uint64_t deleted = 0;
     for (bool more = true; more;) {
         struct rocks_walk *rows = rocks_walk(store->rocks, &range);
         more = rocks_seek(rows, &next);
         for (uint32_t i = 0; more && i < ROWS_PER_WALK; i++) {
-            deleted += delete_if_stale(store, rocks_row(rows).key, &encoded);
+            const struct bytes key = rocks_row(rows).key;
+            deleted +=
+                balance_suspects(&balance, store, key) && delete_if_stale(store, key, &encoded);
             more = rocks_next(rows);
         }
         if (more) {
@@ -183,6 +195,7 @@ delete_stale_rows(struct store *store, const struct key *prefix)
         }
         rocks_walk_end(rows);
     }
+    balance_free(&balance);
     buf_free(&encoded);
     return deleted;
 }

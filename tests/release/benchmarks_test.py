@@ -37,6 +37,7 @@ TINY = {
     "idle-streams": "100 20",
     "migration": "2000",
     "move": "--orders 200 --rehearse --export",
+    "names": "5000",
     "owners-speed": "1 1",
     "polling-clients": "20 100",
     "postgres-speed": "--short",

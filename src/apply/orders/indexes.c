@@ -32,6 +32,29 @@ count_rows(const struct machine_index *index, struct bytes value)
                                                : MACHINE_INDEXED_ITEMS_MAX;
 }
 
+static uint64_t
+cost_of_differences(const struct match_values *values, const struct match_values *others)
+{
+    uint64_t cost = 0;
+    for (uint32_t i = 0; i < values->count; i++) {
+        cost += match_values_have(others, values->of[i]) ? 0 : COST_ROW + values->of[i].size;
+    }
+    return cost;
+}
+
+/* A changed quantity costs nothing, because it changes no row. */
+static uint64_t
+cost_of_names(const struct machine_index *index, struct bytes before, struct bytes after)
+{
+    struct match_values old, new;
+    match_values_read(index->form, before, index_name_in(index, before), &old);
+    match_values_read(index->form, after, index_name_in(index, after), &new);
+    uint64_t cost = cost_of_differences(&old, &new) + cost_of_differences(&new, &old);
+    match_values_free(&old);
+    match_values_free(&new);
+    return cost;
+}
+
 uint64_t
 indexes_cost(const struct definition *definition, struct bytes before, struct bytes after)
 {
@@ -42,7 +65,12 @@ indexes_cost(const struct definition *definition, struct bytes before, struct by
         const struct machine_index *index = &indexes->items[i];
         struct bytes old = indexed_value(before, index);
         struct bytes new = indexed_value(after, index);
-        if (!bytes_equal(old, new)) {
+        if (bytes_equal(old, new)) {
+            continue;
+        }
+        if ((index->form & MATCH_NAMES) != 0) {
+            cost += cost_of_names(index, before, after);
+        } else {
             cost +=
                 COST_ROW * (count_rows(index, old) + count_rows(index, new)) + old.size + new.size;
         }
@@ -79,7 +107,7 @@ write_differences(struct store *store, struct store_indexed row, const struct ma
     }
 }
 
-/* Writes the rows of a loose index, or of one with the items of a list. */
+/* Writes the rows of a loose index, or of one with items or names. */
 static void
 write_in_form(struct store *store, const struct machine_index *index, struct store_indexed row,
               const struct change *change)

@@ -1,19 +1,28 @@
 /* See machine/match.h. Thread: any; pure. */
 #include "machine/match.h"
 
+#include <stdlib.h>
+
 #include "lists.h"
 #include "opened.h"
 #include "wire/reader.h"
 #include "wire/writer.h"
+
+bool
+match_has_parts(enum machine_type type)
+{
+    return type == MACHINE_LIST || type == MACHINE_COUNTS || type == MACHINE_AMOUNTS;
+}
 
 uint8_t
 match_form(const struct machine *machine, uint16_t attribute)
 {
     QO_PRE(attribute < machine->definition.attributes_count);
     const struct definition_attribute *declared = &machine->definition.attributes[attribute];
-    return declared->loose                                       ? MATCH_LOOSE
-           : declared->indexed && declared->type == MACHINE_LIST ? MATCH_ITEMS
-                                                                 : 0;
+    if (declared->indexed && match_has_parts(declared->type)) {
+        return declared->type == MACHINE_LIST ? MATCH_ITEMS : MATCH_NAMES;
+    }
+    return declared->loose ? MATCH_LOOSE : 0;
 }
 
 /* Returns the size of the character at the start of `text` if it is a space, or else 0. */
@@ -78,14 +87,21 @@ match_key(uint8_t form, const struct attribute *wanted, struct buf *memory)
                : wanted->value;
 }
 
+/* Makes room for the loose forms of all strings in `value`, so that the memory never moves. */
+static void
+reserve_loose(uint8_t form, struct bytes value, struct match_values *values)
+{
+    enum { HEADER_MAX = 16 }; /* The writer may reserve more than it writes. */
+    if ((form & MATCH_LOOSE) != 0) {
+        (void)buf_reserve(&values->memory, value.size + HEADER_MAX);
+    }
+}
+
 static void
 add_items(uint8_t form, struct bytes list, struct match_values *values)
 {
-    enum { HEADER_MAX = 16 }; /* The writer may reserve more than it writes. */
     struct list_items items = list_items_begin(list);
-    if ((form & MATCH_LOOSE) != 0) {
-        (void)buf_reserve(&values->memory, list.size + HEADER_MAX); /* So that it never moves. */
-    }
+    reserve_loose(form, list, values);
     for (uint32_t strings = 0; strings < MACHINE_INDEXED_ITEMS_MAX && list_items_next(&items);) {
         if (items.text.data == NULL) {
             continue;
@@ -99,18 +115,68 @@ add_items(uint8_t form, struct bytes list, struct match_values *values)
     }
 }
 
+/* The sequence of the names in a canonical map. Both values must be strings. */
+static int
+compare_names(const void *a, const void *b)
+{
+    return bytes_compare(value_text(*(const struct bytes *)a),
+                         value_text(*(const struct bytes *)b));
+}
+
+/* Loosening changes the sequence of names, and can make two of them equal. */
+static void
+sort_distinct(struct match_values *values)
+{
+    uint32_t kept = 0;
+    qsort(values->of, values->count, sizeof values->of[0], compare_names);
+    for (uint32_t i = 0; i < values->count; i++) {
+        if (kept == 0 || !bytes_equal(values->of[kept - 1], values->of[i])) {
+            values->of[kept++] = values->of[i];
+        }
+    }
+    values->count = kept;
+}
+
+/* Another version may have declared the attribute as a `map`, or as a loose string. */
+static void
+add_names(uint8_t form, struct bytes map, struct match_values *values)
+{
+    struct wire_reader reader = wire_reader_of(map);
+    const uint32_t names = wire_read_map(&reader);
+    values->count = names < QO_COUNTS_MAX ? names : QO_COUNTS_MAX;
+    values->are_sorted = true;
+    if (values->count > MACHINE_INDEXED_ITEMS_MAX) {
+        values->of = mem_alloc(values->count * sizeof values->of[0]);
+    }
+    reserve_loose(form, map, values);
+    for (uint32_t i = 0; i < values->count; i++) {
+        struct bytes name, value;
+        bool is_read = wire_skip(&reader, &name) && wire_skip(&reader, &value);
+        QO_ASSERT(is_read);
+        values->of[i] =
+            (form & MATCH_LOOSE) != 0 ? put_loose(&values->memory, value_text(name)) : name;
+    }
+    if ((form & MATCH_LOOSE) != 0) {
+        sort_distinct(values);
+    }
+}
+
 void
 match_values_read(uint8_t form, struct bytes attributes, struct bytes name,
                   struct match_values *values_out)
 {
     struct attribute attribute;
     values_out->count = 0;
+    values_out->of = values_out->few;
+    values_out->are_sorted = false;
     values_out->memory = (struct buf){0};
     if (!attributes_find(attributes, name, &attribute) || attribute.type == VALUE_NIL) {
         return;
     }
     if ((form & MATCH_ITEMS) != 0 && attribute.type == VALUE_LIST) {
         add_items(form, attribute.value, values_out);
+    } else if ((form & MATCH_NAMES) != 0 && attribute.type == VALUE_MAP) {
+        add_names(form, attribute.value, values_out);
     } else {
         values_out->of[values_out->count++] = match_key(form, &attribute, &values_out->memory);
     }
@@ -119,6 +185,10 @@ match_values_read(uint8_t form, struct bytes attributes, struct bytes name,
 bool
 match_values_have(const struct match_values *values, struct bytes value)
 {
+    if (values->are_sorted) {
+        return match_has_prefix(value, bytes_text("")) &&
+               bsearch(&value, values->of, values->count, sizeof value, compare_names) != NULL;
+    }
     for (uint32_t i = 0; i < values->count; i++) {
         if (bytes_equal(values->of[i], value)) {
             return true;
@@ -131,6 +201,9 @@ void
 match_values_free(struct match_values *values)
 {
     buf_free(&values->memory);
+    if (values->of != values->few) {
+        mem_free(values->of);
+    }
 }
 
 bool

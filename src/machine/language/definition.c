@@ -228,6 +228,18 @@ definition_uses_format_9(const struct definition *definition)
     return uses;
 }
 
+bool
+definition_uses_format_10(const struct definition *definition)
+{
+    bool uses = definition_replaces(definition) != 0;
+    for (uint16_t i = 0; i < definition->attributes_count; i++) {
+        const struct definition_attribute *attribute = &definition->attributes[i];
+        uses = uses || (attribute->indexed &&
+                        (attribute->type == MACHINE_COUNTS || attribute->type == MACHINE_AMOUNTS));
+    }
+    return uses;
+}
+
 uint32_t
 definition_supplied_kinds(const struct definition *definition, const struct definition_rule *rule,
                           enum machine_supply how)

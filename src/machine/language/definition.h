@@ -84,7 +84,7 @@
  * add_months(), also under `migrate`.
  *
  * Format 10 has the layout of format 9. A definition has format 10 if it has `replaces` under
- * `migrate`.
+ * `migrate`, or indexes counts or amounts.
  *
  *   addition  = … | 9:u8 version:le32
  *
@@ -413,6 +413,7 @@ bool definition_uses_format_8(const struct definition *definition);
 
 /* Whether an expression uses add_months(). */
 bool definition_uses_format_9(const struct definition *definition);
+bool definition_uses_format_10(const struct definition *definition);
 
 /* Returns the version that `replaces` names, or 0. */
 uint32_t definition_replaces(const struct definition *definition);

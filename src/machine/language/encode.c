@@ -227,7 +227,7 @@ inner_format(const struct definition *definition)
 uint8_t
 encode_format(const struct definition *definition)
 {
-    return definition_replaces(definition) != 0   ? COMPILED_FORMAT_10
+    return definition_uses_format_10(definition)  ? COMPILED_FORMAT_10
            : definition_uses_format_9(definition) ? COMPILED_FORMAT_9
            : definition_uses_format_8(definition) ? COMPILED_FORMAT_8
            : definition->migration != NULL        ? COMPILED_FORMAT_7

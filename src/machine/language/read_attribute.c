@@ -1,5 +1,6 @@
 /* See read.h: attributes. Thread: any. */
 #include "code.h"
+#include "machine/match.h"
 #include "quantity.h"
 #include "read.h"
 
@@ -38,12 +39,12 @@ check_searchable(struct draft *draft, struct pair word, enum machine_type type)
     bool unique = bytes_equal(word.key->text, bytes_text("unique"));
     bool searchable = type == MACHINE_STRING || type == MACHINE_INTEGER || type == MACHINE_ENUM ||
                       type == MACHINE_TIMESTAMP ||
-                      ((type == MACHINE_BOOLEAN || type == MACHINE_LIST) && !unique);
+                      ((type == MACHINE_BOOLEAN || match_has_parts(type)) && !unique);
     if (!searchable) {
         (void)DRAFT_ERROR(draft, word.key,
                           unique ? "`unique` needs a string, an integer, an enum or a timestamp"
                                  : "`indexed` needs a string, an integer, an enum, a timestamp, "
-                                   "a boolean or a list");
+                                   "a boolean, a list, counts or amounts");
     }
 }
 

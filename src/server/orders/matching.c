@@ -14,7 +14,7 @@ enum { CANDIDATES_MAX = 256 };
 
 /* Returns the newest index of an attribute that can find the wanted value, or NULL if this read's
  * snapshot of the store (`reading->view`) has none. Sets `has_items_out` if it skips an index
- * because that has the items of lists, and a whole list is wanted. */
+ * because that has items or names, and a whole list or map is wanted. */
 static const struct machine_index *
 find_index(const struct matching *matching, const struct attribute *wanted, bool *has_items_out)
 {
@@ -29,7 +29,8 @@ find_index(const struct matching *matching, const struct attribute *wanted, bool
          * snapshot has no rows of the index. */
         const struct definition *since =
             registry_get(reading->registry, REGISTRY_PUBLISHED, index->since);
-        if (wanted->type == VALUE_LIST && (index->form & MATCH_ITEMS) != 0) {
+        if ((wanted->type == VALUE_LIST && (index->form & MATCH_ITEMS) != 0) ||
+            (wanted->type == VALUE_MAP && (index->form & MATCH_NAMES) != 0)) {
             *has_items_out = true;
         } else if (since != NULL && since->at <= store_view_applied(reading->view)->time) {
             return index;
@@ -72,9 +73,10 @@ number_of_lead(struct reading *reading, uint16_t machine, const struct machine_i
                                    : registry_attribute_number(reading->registry,
                                                                REGISTRY_PUBLISHED, machine, name);
     if (number < 0 && has_items) {
-        reading_fail_field(reading, "match",
-                           "An indexed list is found by one of its items: write a string in "
-                           "`match`, not a list.");
+        reading_fail_field(
+            reading, "match",
+            "An indexed list is found by one of its items, and counts or amounts by one of "
+            "their names: write a string in `match`.");
     } else if (number < 0) {
         const struct wire_failure failure = {.error = QO_NOT_FOUND,
                                              .what = bytes_text("attribute")};

@@ -16,6 +16,8 @@
  */
 #include "store/index.h"
 
+#include <stdlib.h>
+
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "common/level.h"
@@ -24,6 +26,7 @@
 #include "machine/machine.h"
 #include "machine/match.h"
 #include "rows.h"
+#include "segments.h"
 #include "store_state.h"
 
 /* -- Finding orders ------------------------------------------------------------------------ */
@@ -59,23 +62,22 @@ index_of(const struct store *store, uint16_t machine, uint16_t number)
     assert_failed("precondition", "the attribute is indexed", __FILE__, __LINE__);
 }
 
-bool
-index_has_key(const struct store *store, struct store_indexed row,
-              const struct order_record *record, struct bytes key)
+void
+index_list_keys(const struct store *store, struct store_indexed row, struct bytes id,
+                const struct order_record *record, struct buf *keys_out)
 {
     const struct machine_index *index = index_of(store, row.machine, row.attribute);
     struct match_values values;
-    bool found = false;
     match_values_read(index->form, record->attributes, index_name_in(index, record->attributes),
                       &values);
+    row.id = id;
     row.created_at = record->created_at;
-    for (uint32_t i = 0; !found && i < values.count; i++) {
+    for (uint32_t i = 0; i < values.count; i++) {
         row.value = values.of[i];
-        struct key own = key_indexed(&row);
-        found = bytes_equal(key, bytes_make(own.bytes, own.size));
+        const struct key key = key_indexed(&row);
+        buf_append(keys_out, &key, sizeof key);
     }
     match_values_free(&values);
-    return found;
 }
 
 /* Returns a negative number if `a` comes before `b`. */
@@ -400,18 +402,42 @@ fill_with_lists(struct store_view *view, struct batch *batch, struct buf *filled
     return next;
 }
 
-/* Reports whether the order of this row exists and has the row's value. */
-static bool
-is_current(struct store_view *view, struct store_indexed row, const struct filled *filled,
-           struct buf *encoded)
+/* The rows that an order should have in an index. */
+struct current_rows {
+    struct bytes id;
+    struct buf record, keys; /* struct key, sorted. */
+};
+
+static int
+compare_index_keys(const void *a, const void *b)
 {
-    struct order_record record;
-    row.id = bytes_make(filled->id, filled->id_size);
-    buf_clear(encoded);
-    return store_view_get_order(view, row.id, encoded) &&
-           order_record_decode(buf_bytes(encoded), &record) &&
-           index_has_key(view->store, row, &record,
-                         bytes_make(filled->key.bytes, filled->key.size));
+    return segments_compare(a, b);
+}
+
+/* Reports whether the order of this row exists and has the row's value. The rows of an order are
+ * adjacent, so it is read only once. */
+static bool
+is_current(struct store_view *view, const struct store_indexed *of, const struct filled *filled,
+           struct current_rows *current)
+{
+    const struct bytes id = bytes_make(filled->id, filled->id_size);
+    if (!bytes_equal(id, current->id)) {
+        struct order_record record;
+        current->id = id;
+        buf_clear(&current->record);
+        buf_clear(&current->keys);
+        if (store_view_get_order(view, id, &current->record) &&
+            order_record_decode(buf_bytes(&current->record), &record)) {
+            index_list_keys(view->store, *of, id, &record, &current->keys);
+        }
+        if (current->keys.size > 0) {
+            qsort(current->keys.data, current->keys.size / sizeof(struct key), sizeof(struct key),
+                  compare_index_keys);
+        }
+    }
+    return current->keys.size > 0 &&
+           bsearch(&filled->key, current->keys.data, current->keys.size / sizeof(struct key),
+                   sizeof(struct key), compare_index_keys) != NULL;
 }
 
 /* Compares the rows in `filled` with the current records. If the rows were just put (`present`),
@@ -424,19 +450,19 @@ correct_rows(struct store *store, const struct store_indexed *of, struct buf *fi
     static const uint8_t format = KEY_FORMAT;
     struct store_view *view = store_view_begin(store);
     struct batch batch = {0};
-    struct buf encoded = {0}, changed = {0};
+    struct current_rows current = {0};
+    struct buf changed = {0};
     for (size_t at = 0; at < filled->size; at += sizeof(struct filled)) {
-        struct filled one;
-        memcpy(&one, filled->data + at, sizeof one);
-        if (is_current(view, *of, &one, &encoded) == present) {
+        const struct filled *one = (const void *)(filled->data + at);
+        if (is_current(view, of, one, &current) == present) {
             continue;
         }
         if (present) {
-            batch_delete(&batch, FAMILY_INDEX, &one.key);
+            batch_delete(&batch, FAMILY_INDEX, &one->key);
         } else {
-            batch_put(&batch, FAMILY_INDEX, &one.key, bytes_make(&format, 1));
+            batch_put(&batch, FAMILY_INDEX, &one->key, bytes_make(&format, 1));
         }
-        buf_append(&changed, &one, sizeof one);
+        buf_append(&changed, one, sizeof *one);
     }
     if (changed.size > 0) {
         rocks_write(store->rocks, &batch);
@@ -444,7 +470,8 @@ correct_rows(struct store *store, const struct store_indexed *of, struct buf *fi
     buf_free(filled);
     *filled = changed;
     batch_free(&batch);
-    buf_free(&encoded);
+    buf_free(&current.record);
+    buf_free(&current.keys);
     store_view_end(view);
 }
 

@@ -7,6 +7,7 @@
 #include "support/test.h"
 
 #include "keep_support.h"
+#include "lists/balance.h"
 #include "store/clean.h"
 #include "store_state.h"
 
@@ -18,6 +19,7 @@ enum {
     OTHER_ROWS_BYTES = 1024 * 1024, /* Enough for the records and events of one entry. */
 };
 
+static bool uses_counts; /* The attributes are counts instead of lists. */
 static size_t largest_write;
 static uint32_t writes_left; /* Later writes are lost. */
 
@@ -46,8 +48,9 @@ define_pallet(struct world *world, int version, bool indexed)
                         "events: {send: {from: NEW, to: SENT}}\nattributes:\n",
                         version);
     for (int i = 0; i < LISTS; i++) {
-        size += snprintf(source + size, sizeof source - (size_t)size,
-                         "  %c: {type: list, indexed: %s}\n", 'a' + i, indexed ? "true" : "false");
+        size +=
+            snprintf(source + size, sizeof source - (size_t)size, "  %c: {type: %s, indexed: %s}\n",
+                     'a' + i, uses_counts ? "counts" : "list", indexed ? "true" : "false");
     }
     assert_true(world_define(world, source)->changed);
 }
@@ -55,7 +58,7 @@ define_pallet(struct world *world, int version, bool indexed)
 static void
 open_pallets(struct world *world, bool indexed)
 {
-    const struct command raise = {.kind = COMMAND_LEVEL, .level = LEVEL_6};
+    const struct command raise = {.kind = COMMAND_LEVEL, .level = uses_counts ? LEVEL_14 : LEVEL_6};
     writes_left = UINT32_MAX;
     largest_write = 0;
     world_open(world, 0);
@@ -67,16 +70,20 @@ open_pallets(struct world *world, bool indexed)
 static struct bytes
 full_lists(struct buf *out)
 {
-    uint8_t list[3 + 2 * ITEMS] = {0xdc, 0, ITEMS};
+    uint8_t list[3 + 3 * ITEMS] = {uses_counts ? 0xde : 0xdc, 0, ITEMS};
+    size_t size = 3;
     for (int i = 0; i < ITEMS; i++) {
-        list[3 + 2 * i] = 0xa1;
-        list[4 + 2 * i] = (uint8_t)('0' + i);
+        list[size++] = 0xa1;
+        list[size++] = (uint8_t)('0' + i);
+        if (uses_counts) {
+            list[size++] = 1;
+        }
     }
     struct attributes_builder builder = attributes_build(out);
     for (int i = 0; i < LISTS; i++) {
         const uint8_t name = (uint8_t)('a' + i);
-        attributes_append(&builder, bytes_make(&name, 1), VALUE_LIST,
-                          bytes_make(list, sizeof list));
+        attributes_append(&builder, bytes_make(&name, 1), uses_counts ? VALUE_MAP : VALUE_LIST,
+                          bytes_make(list, size));
     }
     return attributes_built(&builder);
 }
@@ -103,18 +110,25 @@ submit_all(struct world *world, const char *event, uint32_t per_entry, const str
     buf_free(&lists);
 }
 
+/* With a `balance`, counts only its suspects. */
 static uint32_t
-count_written_rows(struct world *world)
+count_rows(struct world *world, struct balance *balance)
 {
     struct key first = key_values('V', 0, 0), end = key_behind_prefix(&first, 1);
     const struct rocks_range range = {.family = FAMILY_INDEX, .end = &end};
     struct rocks_walk *rows = rocks_walk(world->store->rocks, &range);
     uint32_t count = 0;
     for (bool more = rocks_seek(rows, &first); more; more = rocks_next(rows)) {
-        count++;
+        count += balance == NULL || balance_suspects(balance, world->store, rocks_row(rows).key);
     }
     rocks_walk_end(rows);
     return count;
+}
+
+static uint32_t
+count_written_rows(struct world *world)
+{
+    return count_rows(world, NULL);
 }
 
 /* Searches for the last item of the last list. */
@@ -238,6 +252,40 @@ filling_an_index_counts_its_rows(void **state)
     world_close(&world);
 }
 
+static void
+a_repair_checks_only_the_stale_rows_of_names(void **state)
+{
+    struct world world;
+    struct balance balance = {0};
+    (void)state;
+    uses_counts = true;
+    open_pallets(&world, false);
+    submit_all(&world, NULL, 1, NULL);
+    define_pallet(&world, 2, true);
+    store_fill_indexes(world.store, UINT32_MAX);
+    assert_int_equal(count_written_rows(&world), ROWS);
+
+    char id[QO_ID_MAX + 1];
+    (void)snprintf(id, sizeof id, "%0*d", (int)QO_ID_MAX, 7);
+    const struct key stale =
+        key_indexed(&(struct store_indexed){.value = bytes_text("\xa1z"), .id = bytes_text(id)});
+    struct batch batch = {0};
+    batch_put(&batch, FAMILY_INDEX, &stale, bytes_text("\1"));
+    rocks_write(world.store->rocks, &batch);
+    batch_free(&batch);
+    assert_int_equal(count_rows(&world, &balance), ITEMS + 1);
+    balance_free(&balance);
+
+    repair_put_overflow(world.store, true);
+    rocks_write(world.store->rocks, &world.store->batch);
+    restart(&world);
+    store_find_unclean(world.store);
+    assert_int_equal(count_written_rows(&world), ROWS);
+    assert_int_equal(count_found(&world), ORDERS);
+    world_close(&world);
+    uses_counts = false;
+}
+
 int
 main(void)
 {
@@ -247,6 +295,7 @@ main(void)
         cmocka_unit_test(crashes_right_after_the_commits),
         cmocka_unit_test(a_commit_that_needs_a_census_has_all_rows),
         cmocka_unit_test(filling_an_index_counts_its_rows),
+        cmocka_unit_test(a_repair_checks_only_the_stale_rows_of_names),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

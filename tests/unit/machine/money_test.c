@@ -122,7 +122,6 @@ rejects_wrong_declarations(void **state)
         {"a loose integer", ONE("type: integer, indexed: ^loose"), "needs a string"},
         {"a loose list", ONE("type: list, indexed: ^loose"), "needs a string"},
         {"another index", ONE("type: string, indexed: ^lose"), "true, false or loose"},
-        {"indexed amounts", ONE("type: amounts, ^indexed: true"), "a boolean or a list"},
         {"a unique list", ONE("type: list, ^unique: true"), "`unique` needs a string"},
         {"negative amounts", ONE("type: amounts, max: ^-1"), "at least 0"},
         {"amounts as resources", ONE("type: amounts") "resources: {stock: ^a}\n",

@@ -75,7 +75,7 @@ attributes_may_have_bounds_and_be_searchable(void **state)
         {"a time", ONE("type: timestamp, min: 1700000000000000")},
     };
     static const struct refusal bad[] = {
-        {"indexed map", ONE("type: map, ^indexed: true"), "a timestamp, a boolean or a list"},
+        {"indexed map", ONE("type: map, ^indexed: true"), "a list, counts or amounts"},
         {"unique boolean", ONE("type: boolean, ^unique: true"), "an enum or a timestamp"},
         {"unique counts", ONE("type: counts, ^unique: true"), "`unique` needs a string"},
         {"bounded text", ONE("type: string, ^min: 3"), "`min` needs an integer"},

@@ -153,7 +153,7 @@ parse_value(const struct machine *machine, uint16_t attribute, struct bytes text
     }
     const enum machine_type type = machine_attribute_type(machine, attribute);
     return text.size == 0 ? NULL
-           : type == MACHINE_STRING || type == MACHINE_LIST || type == MACHINE_ENUM
+           : type == MACHINE_STRING || match_has_parts(type) || type == MACHINE_ENUM
                ? json_bytes(text)
                : typed_read_cell(machine, attribute, text, why);
 }

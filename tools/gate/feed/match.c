@@ -72,12 +72,27 @@ add_value(json_t *values, const json_t *value, uint8_t form)
     mem_free(text);
 }
 
+static void
+add_names(json_t *values, json_t *map, uint8_t form)
+{
+    void *at = json_object_iter(map);
+    for (uint32_t i = 0; at != NULL && i < QO_COUNTS_MAX;
+         i++, at = json_object_iter_next(map, at)) {
+        json_t *name = json_text(json_object_iter_key(at));
+        add_value(values, name, form);
+        json_decref(name);
+    }
+}
+
 json_t *
 match_print_values(const json_t *value, uint8_t form)
 {
     json_t *values = json_object();
     size_t count = (form & MATCH_ITEMS) != 0 ? json_array_size(value) : 0;
     add_value(values, value, form);
+    if ((form & MATCH_NAMES) != 0) {
+        add_names(values, (json_t *)(uintptr_t)value, form);
+    }
     for (size_t i = 0, strings = 0; i < count && strings < MACHINE_INDEXED_ITEMS_MAX; i++) {
         if (json_is_string(json_array_get(value, i))) {
             add_value(values, json_array_get(value, i), form);

@@ -17,9 +17,12 @@
 enum {
     MATCH_ITEMS = 1, /* A list is found by each of its first MACHINE_INDEXED_ITEMS_MAX strings. */
     MATCH_LOOSE = 2, /* Strings have no upper-case ASCII letters, spaces, `-`, `/` or brackets. */
-    MATCH_FORMS = 4, /* The number of forms. */
+    MATCH_NAMES = 4, /* A map is found by each of its first QO_COUNTS_MAX names. */
+    MATCH_FORMS = 8, /* The number of forms. */
 };
 
+/* Whether an index finds a value of this type by its items or names, and not as a whole. */
+bool match_has_parts(enum machine_type type);
 /* Returns the form that one version of a machine declares for an attribute. */
 uint8_t match_form(const struct machine *machine, uint16_t attribute);
 
@@ -28,10 +31,13 @@ void match_loosen(struct buf *out, struct bytes text);
 /* Like match_loosen(), but keeps the punctuation: it ignores only case and spaces. */
 void match_spelling(struct buf *out, struct bytes text);
 
-/* Distinct values in canonical MessagePack. They point into `memory`, or into the attribute. */
+/* Distinct values in canonical MessagePack. They point into `memory`, or into the attribute. The
+ * struct must not be copied. */
 struct match_values {
     uint32_t count;
-    struct bytes of[MACHINE_INDEXED_ITEMS_MAX];
+    struct bytes *of; /* `few`, unless a map has more names. */
+    bool are_sorted;
+    struct bytes few[MACHINE_INDEXED_ITEMS_MAX];
     struct buf memory;
 };
 

@@ -227,6 +227,19 @@ class Feed(gate.GateTest):
             got = [stream.next()[2] for _ in events]
             self.assertEqual([(event["id"], event["version"]) for event in got], events)
 
+    def test_a_match_finds_a_name_of_counts(self):
+        source = CALL.format(version=1, phone="true", tags="true").replace("machine: call", "machine: cart")
+        self.assertEqual(self.gate.ask("PUT", "/machines", source.replace("list", "counts")).status, 200)
+        with self.cluster.client() as client:
+            seq = client.call("order.create", id="k-1", machine="cart", attributes={"tags": {"7": 1}})["seq"]
+            stream = gate.Stream(self.gate, f"?machine=cart&match=tags=7&from_seq={seq + 1}")
+            self.addCleanup(stream.close)
+            self.assertTrue(stream.opened.wait(60))
+            for order, tags in ("k-2", {"8": 7}), ("k-3", {"6": 1, "7": 2}):
+                client.call("order.create", id=order, machine="cart", attributes={"tags": tags})
+            client.call("order.transition", id="k-1", event="edit")
+        self.assertEqual([stream.next()[2]["id"] for _ in range(2)], ["k-3", "k-1"])
+
     def test_a_stream_that_is_behind_omits_events_with_another_value(self):
         source = CALL.format(version=1, phone="true", tags="true").replace("machine: call", "machine: back")
         self.assertEqual(self.gate.ask("PUT", "/machines", source).status, 200)

@@ -22,7 +22,7 @@ initial: PLACED
 attributes:
   customer: {type: string, required: true, indexed: true}
   goods:    {type: counts}
-  prices:   {type: amounts, required: true}
+  prices:   {type: amounts, required: true, indexed: true}
   payments: {type: list, indexed: true, required: true}
   phone:    {type: string, indexed: loose, personal: true}
   address:  {type: map, personal: true}
@@ -118,7 +118,8 @@ class Staff(page.PageTest):
         self.see("“remind” follows automatically in 19 h", "#place")
         self.assertEqual(self.table("prices")[1], ["tea", "0"])
         self.create("called", phone="+43 1 234-56")
-        for text, match, order in (("p-2", "payments", "new"), ("+43123456", "phone", "called")):
+        for text, match, order in (("p-2", "payments", "new"), ("tea", "prices", "new"),
+                                   ("+43123456", "phone", "called")):
             self.find(text)
             self.see(f"{match}: {text}", "#matched")
             eventually(lambda order=order: self.browser.run(

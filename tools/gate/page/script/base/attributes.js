@@ -24,7 +24,7 @@ export function fitsType({ type, values }, text) {
     case 'number': return text.trim() !== '' && Number.isFinite(Number(text));
     case 'boolean': return text === 'true' || text === 'false';
     case 'enum': return values.includes(text);
-    default: return type === 'string' || type === 'list';
+    default: return ['string', 'list', 'counts', 'amounts'].includes(type);
   }
 }
 

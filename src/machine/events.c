@@ -59,7 +59,8 @@ set_checks_input(const struct definition *definition, const struct definition_se
     /* A rule that only records the time is common, and never refuses because of it. */
     bool only_records = input.operation == EXPRESSION_NOW &&
                         !is_constrained(definition, set->attribute) &&
-                        !code_has_trait(definition, set->value, CODE_DIVIDES_BY_VARIABLE);
+                        !code_has_trait(definition, set->value, CODE_DIVIDES_BY_VARIABLE) &&
+                        !code_has_trait(definition, set->value, CODE_COMPUTES_LINES);
     return !only_records && code_has_input(definition, set->value, input);
 }
 

@@ -220,7 +220,7 @@ class Sender:
                  for name, value in order.attributes.items() if order.machine.attributes[name].unique]
         indexed = {(machine.name, name) for versions in self.world.machines.values() for machine in versions
                    for name, attribute in machine.attributes.items()
-                   if attribute.indexed and attribute.type in ("string", "list")}
+                   if attribute.indexed and attribute.type in ("string", "list", "counts", "amounts")}
         return {"do": "wait", "us": 0, "uniques": asked,
                 "matches": [[*index, text] for index in sorted(indexed)
-                            for text in [*TEXTS, *SPELLINGS[:2], "", "i-63", "i-64", "o-1"]]}
+                            for text in [*TEXTS, *SPELLINGS[:2], "", "i-63", "i-64", "o-1", *THINGS]]}

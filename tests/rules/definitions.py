@@ -102,6 +102,11 @@ class Maker:
         pick = self.random.choice
         counts, amounts, lists = (draft.of_type(one) for one in ("counts", "amounts", "list"))
         product = f"{pick(counts)} * {pick(amounts)}" if counts and amounts else None
+        if kind == "amounts" and amounts and self.chance(0.6):
+            one, number = pick([*amounts, product or amounts[0]]), self.term(draft, "integer")
+            return pick([f"({one} + 5) / {pick(['10', '-1'])}", f"{one} {pick('+-*')} {pick(amounts)}",
+                         f"{one} {pick('+-*' if number == '0' else '+-*/')} {number}",
+                         f"{number} {pick('+-*')} {pick(amounts)}"])
         if kind == "amounts":
             return product and pick([product, " * ".join(reversed(product.split(" * ")))])
         if kind == "list" and lists:
@@ -175,7 +180,7 @@ class Maker:
             return words
         if kind in ("string", "integer", "enum", "timestamp", "boolean") and self.chance(0.1):
             words["indexed"] = True
-        if kind in ("string", "list") and self.chance(0.25):
+        if kind in ("string", "list", "counts", "amounts") and self.chance(0.25):
             words["indexed"] = "loose" if kind == "string" else True
         if kind in ("integer", "number", "timestamp", "counts", "amounts") and self.chance(0.35):
             others = [name for name in draft.of_type(kind) if draft.attributes[name].get("required")]
@@ -453,8 +458,8 @@ def spoken(name: str) -> str:
 
 
 def may_fail(text: str) -> bool:
-    """Returns whether the expression multiplies by amounts, or divides by an attribute."""
-    return re.search(r"\* (prices|fees)|(prices|fees) \*|/ [^-\d]", text) is not None
+    """Returns whether the expression computes with amounts, or divides by an attribute."""
+    return re.search(r"[-+*] (prices|fees)|(prices|fees) [-+*/]|/ [^-\d]", text) is not None
 
 
 def sure(text: str, there: set[str]) -> bool:

@@ -183,18 +183,19 @@ class Scope:
             if found is None:
                 return {"integer": 0, "counts": {}, "amounts": {}}.get(self.types[node.name])
             return found
+        if self.is_amounts(node):
+            left, right = self.value(node.left), self.value(node.right)
+            swaps = isinstance(right, dict) and not self.is_amounts(node.right)
+            return per_line(node.sign, *((right, left) if swaps else (left, right)))
         if node.sign in ("+", "-"):
             return add(self.value(node.left), self.value(node.right), 1 if node.sign == "+" else -1)
-        if node.sign == "*" and self.is_amounts(node.left):
-            left, right = self.value(node.left), self.value(node.right)
-            return calculate("*", right, left)
         if node.sign in CALCULATIONS:
             return calculate(node.sign, self.value(node.left), self.value(node.right))
         return self.holds(node)
 
     def is_amounts(self, node: Node) -> bool:
         if isinstance(node, Pair):
-            return node.sign == "*" and (self.is_amounts(node.left) or self.is_amounts(node.right))
+            return node.sign in "+-*/" and (self.is_amounts(node.left) or self.is_amounts(node.right))
         return isinstance(node, Name) and self.types[node.name] == "amounts"
 
     def holds(self, node: Node) -> bool:
@@ -242,7 +243,7 @@ def checked_map(result: dict[str, int]) -> dict[str, int]:
 
 
 def calculate(sign: str, left: object, right: object) -> object:
-    """Returns the result of `*`, `/` or a function. Of counts and amounts, `right` is the amounts."""
+    """Returns the result of `*`, `/` or a function."""
     if sign in ("sum", "size"):
         assert right is None or isinstance(right, (dict, list))
         total = sum(right.values()) if sign == "sum" and isinstance(right, dict) else len(right or ())
@@ -251,11 +252,6 @@ def calculate(sign: str, left: object, right: object) -> object:
         return total
     if left is None or right is None:
         return None
-    if isinstance(left, dict) and isinstance(right, dict):
-        for name in sorted(left):
-            if name not in right or left[name] * right[name] > 2**53:
-                raise Unfit("max" if name in right else "missing")
-        return checked_map({name: left[name] * right[name] for name in left})
     assert isinstance(left, int) and isinstance(right, int)
     if sign in ("min", "max"):
         return min(left, right) if sign == "min" else max(left, right)
@@ -268,6 +264,24 @@ def calculate(sign: str, left: object, right: object) -> object:
     if not INT_MIN <= result <= INT_MAX:
         raise Unfit("min" if result < 0 else "max")
     return result
+
+
+def per_line(sign: str, left: object, right: object) -> object:
+    """Returns amounts. Of counts and amounts, `right` is the amounts."""
+    if left is None or right is None:
+        return None
+    maps = [side for side in (left, right) if isinstance(side, dict)]
+    lines = {}
+    for name in sorted({name for side in maps for name in side} if sign in "+-" else maps[0]):
+        if sign == "*" and name not in maps[-1]:
+            raise Unfit("missing")
+        a, b = (side.get(name, 0) if isinstance(side, dict) else side for side in (left, right))
+        line = add(a, b, 1 if sign == "+" else -1) if sign in "+-" else calculate(sign, a, b)
+        assert isinstance(line, int)
+        if not 0 <= line <= 2**53:
+            raise Unfit("min" if line < 0 else "max")
+        lines[name] = line
+    return checked_map(lines)
 
 
 def add(left: object, right: object, sign: int) -> object:

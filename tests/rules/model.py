@@ -667,6 +667,7 @@ class World:
                     if name in version.attributes]
         loose = any(attribute.indexed == "loose" for attribute in declared)
         items = any(attribute.indexed and attribute.type == "list" for attribute in declared)
+        names = any(attribute.indexed and attribute.type in ("counts", "amounts") for attribute in declared)
 
         def form(value: object) -> object:
             return re.sub("[-/() \u00a0\u202f]", "", value).encode().lower() \
@@ -675,7 +676,7 @@ class World:
         def values(value: object) -> list[object]:
             if items and isinstance(value, list):
                 return [form(item) for item in value if isinstance(item, str)][:64]
-            return [form(value)]
+            return list(map(form, value)) if names and isinstance(value, dict) else [form(value)]
 
         return sorted(order.id for order in self.orders.values() if order.machine.name == machine and
                       form(wanted) in values(order.attributes.get(name)))

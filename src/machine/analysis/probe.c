@@ -373,6 +373,7 @@ is_sum(const struct definition *definition, const struct definition_set *set)
 {
     return probe_terms(set->value, NULL).reads[set->attribute] &&
            !code_has_trait(definition, set->value, CODE_SUBTRACTS_COUNTS) &&
+           !code_has_trait(definition, set->value, CODE_COMPUTES_LINES) &&
            !code_has_trait(definition, set->value, CODE_DIVIDES_BY_VARIABLE);
 }
 

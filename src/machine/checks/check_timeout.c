@@ -86,6 +86,9 @@ conflict_of_set(const struct timeout_entry *entry, const struct definition_set *
     if (code_has_trait(definition, set->value, CODE_MULTIPLIES_AMOUNTS)) {
         return "needs an amount for each name";
     }
+    if (code_has_trait(definition, set->value, CODE_COMPUTES_LINES)) {
+        return "computes amounts that may be out of range";
+    }
     if (attribute->type == MACHINE_LIST && attribute->indexed && may_overfill(definition, set)) {
         return "is `indexed` and holds only 64 strings";
     }
@@ -176,6 +179,7 @@ check_condition(const struct timeout_entry *entry)
         {CODE_DIVIDES_BY_VARIABLE, "this may divide by zero; divide only by a constant"},
         {CODE_MULTIPLIES_AMOUNTS, "a name may have no amount; multiply the counts by the amounts "
                                   "in another event"},
+        {CODE_COMPUTES_LINES, "an amount may be out of range; compute it in another event"},
     };
     for (size_t i = 0; i < sizeof risks / sizeof risks[0]; i++) {
         if (code_has_trait(&entry->draft->definition, entry->rule->when, risks[i].trait)) {

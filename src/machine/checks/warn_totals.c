@@ -68,7 +68,8 @@ find_summands(const struct definition *definition, const struct definition_rule 
 {
     const enum machine_type type = definition->attributes[set->attribute].type;
     const struct bytes code =
-        type == MACHINE_INTEGER || type == MACHINE_COUNTS ? set->value : BYTES_NONE;
+        type == MACHINE_INTEGER || type == MACHINE_COUNTS || type == MACHINE_AMOUNTS ? set->value
+                                                                                     : BYTES_NONE;
     struct summands stack[EXPRESSION_DEPTH_MAX] = {{{{0, 0}}, {{0, 0}}}};
     uint32_t depth = 0;
     for (size_t at = 0; at < code.size; at = expression_skip(code, at)) {

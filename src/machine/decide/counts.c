@@ -85,6 +85,7 @@ counts_pair_next(struct counts_pair *pair)
     }
     int order = !pair->has_b ? -1 : !pair->has_a ? 1 : bytes_compare(pair->a.name, pair->b.name);
     pair->name = order <= 0 ? pair->a.name : pair->b.name;
+    pair->is_in_a = order <= 0;
     pair->is_in_b = order >= 0;
     pair->in_a = order <= 0 ? pair->a.count : 0;
     pair->in_b = order >= 0 ? pair->b.count : 0;

@@ -37,7 +37,7 @@ struct counts_pair {
     struct counts a, b;
     bool has_a, has_b;
     struct bytes name;
-    bool is_in_b;
+    bool is_in_a, is_in_b;
     int64_t in_a, in_b; /* 0 if the map does not have the name. */
 };
 struct counts_pair counts_pair_begin(struct bytes a, struct bytes b);

@@ -56,6 +56,19 @@ is_map_of_integers(enum code_type type)
     return type == CODE_COUNTS || type == CODE_AMOUNTS;
 }
 
+/* Whether this is arithmetic on amounts, name by name, other than their product with counts. */
+static bool
+computes_lines(enum expression_operation operation, enum code_type left, enum code_type right)
+{
+    const enum expression_category category = expression_category(operation);
+    if (category != CATEGORY_ADDITION && category != CATEGORY_PRODUCT) {
+        return false;
+    }
+    return left == CODE_AMOUNTS
+               ? right == CODE_INTEGER || (right == CODE_AMOUNTS && operation != EXPRESSION_DIVIDE)
+               : left == CODE_INTEGER && right == CODE_AMOUNTS && operation != EXPRESSION_DIVIDE;
+}
+
 static enum code_type
 type_of_arithmetic(enum expression_operation operation, enum code_type left, enum code_type right)
 {
@@ -68,7 +81,10 @@ type_of_arithmetic(enum expression_operation operation, enum code_type left, enu
         return left;
     }
     bool one_of_each = left != right && is_map_of_integers(left) && is_map_of_integers(right);
-    return operation == EXPRESSION_MULTIPLY && one_of_each ? CODE_AMOUNTS : CODE_WRONG;
+    return (operation == EXPRESSION_MULTIPLY && one_of_each) ||
+                   computes_lines(operation, left, right)
+               ? CODE_AMOUNTS
+               : CODE_WRONG;
 }
 
 /* Whether an operation whose result is true or false accepts these operands. */
@@ -195,16 +211,20 @@ type_of_constants(const struct definition *definition, struct bytes constants)
     return cursor.failed || first == EXPRESSION_NIL ? CODE_WRONG : code_type_alone(first);
 }
 
-/* Returns the traits of one operation. `left` is the type of its first operand. `before` is the
- * previous operation, which has computed the last operand. */
+/* Returns the traits of one operation. `left` and `right` are the types of its first and last
+ * operand. `before` is the previous operation, which has computed the last operand. */
 static uint32_t
-traits_of(enum expression_operation operation, enum code_type left, const struct operation *before)
+traits_of(enum expression_operation operation, enum code_type left, enum code_type right,
+          const struct operation *before)
 {
     const uint8_t format = expression_properties(operation)->format;
     uint32_t traits = (format == COMPILED_FORMAT_5 ? CODE_NEEDS_FORMAT_5 : 0) |
                       (format == COMPILED_FORMAT_9 ? CODE_NEEDS_FORMAT_9 : 0);
     if (left == CODE_LIST) {
         return CODE_NEEDS_FORMAT_5 | (operation == EXPRESSION_ADD ? CODE_APPENDS : 0);
+    }
+    if (computes_lines(operation, left, right)) {
+        return CODE_COMPUTES_LINES;
     }
     if (left == CODE_COUNTS && operation == EXPRESSION_SUBTRACT) {
         return CODE_SUBTRACTS_COUNTS;
@@ -260,7 +280,8 @@ check_types(const struct definition *definition, struct bytes code, uint32_t *tr
         }
         depth -= operands;
         if (operands > 0) {
-            *traits_out |= traits_of(operation.operation, stack[depth], &before);
+            *traits_out |=
+                traits_of(operation.operation, stack[depth], stack[depth + operands - 1], &before);
         }
         stack[depth] = type_of_result(definition, &operation, &before, &stack[depth]);
         if (stack[depth] == CODE_WRONG) {
@@ -444,10 +465,10 @@ code_needs(const struct definition *definition, struct bytes code)
         if (operation.operation != EXPRESSION_ATTRIBUTE) {
             continue;
         }
-        /* The lists and strings in an integer expression are in size(), which always has a
-         * value. */
+        /* The lists and strings in arithmetic are in size(), which always has a value. */
         enum machine_type of = definition->attributes[operation.attribute].type;
-        if (type == CODE_INTEGER ? of == MACHINE_TIMESTAMP : is_nil_if_absent(of)) {
+        if (type == CODE_INTEGER || type == CODE_AMOUNTS ? of == MACHINE_TIMESTAMP
+                                                         : is_nil_if_absent(of)) {
             set_add(&needs.all, operation.attribute);
         }
     }

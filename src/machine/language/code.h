@@ -78,6 +78,7 @@ enum code_trait {
     CODE_APPENDS = 8,
     CODE_NEEDS_FORMAT_5 = 16,
     CODE_NEEDS_FORMAT_9 = 32,
+    CODE_COMPUTES_LINES = 64, /* It can refuse a command too, and needs format 10. */
 };
 /* Whether the expression has the trait. Empty code has none. */
 bool code_has_trait(const struct definition *definition, struct bytes code, enum code_trait trait);

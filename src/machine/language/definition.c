@@ -216,22 +216,30 @@ definition_uses_format_6(const struct definition *definition)
     return uses;
 }
 
-bool
-definition_uses_format_9(const struct definition *definition)
+/* Includes the expressions under `migrate`. */
+static bool
+has_trait_anywhere(const struct definition *definition, enum code_trait trait)
 {
     const struct definition_migration *migration = definition->migration;
-    bool uses = rules_have_trait(definition, CODE_NEEDS_FORMAT_9);
+    bool uses = rules_have_trait(definition, trait);
     for (uint16_t i = 0; migration != NULL && i < definition->attributes_count; i++) {
-        uses = uses || code_has_trait(definition, migration->defaults[i], CODE_NEEDS_FORMAT_9) ||
-               code_has_trait(definition, migration->sets[i], CODE_NEEDS_FORMAT_9);
+        uses = uses || code_has_trait(definition, migration->defaults[i], trait) ||
+               code_has_trait(definition, migration->sets[i], trait);
     }
     return uses;
 }
 
 bool
+definition_uses_format_9(const struct definition *definition)
+{
+    return has_trait_anywhere(definition, CODE_NEEDS_FORMAT_9);
+}
+
+bool
 definition_uses_format_10(const struct definition *definition)
 {
-    bool uses = definition_replaces(definition) != 0;
+    bool uses =
+        definition_replaces(definition) != 0 || has_trait_anywhere(definition, CODE_COMPUTES_LINES);
     for (uint16_t i = 0; i < definition->attributes_count; i++) {
         const struct definition_attribute *attribute = &definition->attributes[i];
         uses = uses || (attribute->indexed &&

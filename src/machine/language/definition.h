@@ -84,7 +84,8 @@
  * add_months(), also under `migrate`.
  *
  * Format 10 has the layout of format 9. A definition has format 10 if it has `replaces` under
- * `migrate`, or indexes counts or amounts.
+ * `migrate`, indexes counts or amounts, or has other arithmetic on amounts than a product with
+ * counts.
  *
  *   addition  = … | 9:u8 version:le32
  *

@@ -210,8 +210,8 @@ static const char *
 remedy_for_types(enum expression_operation operation, enum code_type left, enum code_type right)
 {
     static const char *const accepted[] = {
-        [EXPRESSION_MULTIPLY] = "multiply two integers, or counts by amounts",
-        [EXPRESSION_DIVIDE] = "divide two integers",
+        [EXPRESSION_MULTIPLY] = "multiply integers and amounts, or counts by amounts",
+        [EXPRESSION_DIVIDE] = "divide an integer or amounts by an integer",
         [EXPRESSION_MIN] = "use two integers or two times",
         [EXPRESSION_MAX] = "use two integers or two times",
         [EXPRESSION_IN] = "test a string against a list, or write constants, as in [DE, AT]",
@@ -238,7 +238,8 @@ remedy_for_types(enum expression_operation operation, enum code_type left, enum 
         break;
     }
     if (left == CODE_AMOUNTS || right == CODE_AMOUNTS) {
-        return "multiply counts by amounts, or use their total, as in `sum(prices)`";
+        return is_sum ? "combine amounts with amounts or an integer, as in `goods * prices + fees`"
+                      : "compare their totals, as in `sum(prices) > 0`";
     }
     if (is_sum && (left == CODE_LIST || right == CODE_LIST)) {
         return "write a list first and one string after it, as in `payments + payment`";

@@ -285,7 +285,7 @@ class Errors(harness.Test):
                 ("edit", {"weight": 2**53 + 1}, "type", "cannot hold exactly"),
                 ("edit", {"seats": [*full][:257]}, "type", "`seats` has too many names: at most 256 are allowed."),
                 ("add", {"part": {"b": 1}}, "max", f"A calculation with `goods` {too_many}"),
-                ("remove", {"part": {"b": 1}}, "min", "has a count below 0"),
+                ("remove", {"part": {"b": 1}}, "min", "has a count or an amount below 0"),
                 ("share", {"people": 0}, "max", "divides by zero"),
                 ("copy", {"part": {"b": 1}}, "max",
                  f"Order `cart-2`: A calculation with `goods` {too_many}")):

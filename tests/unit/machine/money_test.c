@@ -73,8 +73,9 @@ rejects_wrong_expressions(void **state)
         {"a number", WHEN("weight ^/ 2 > 1"), "use integers of a smaller unit"},
         {"counts twice", WHEN("sum(goods ^* parcel) > 1"), "or counts by amounts"},
         {"counts by an integer", WHEN("sum(goods ^* 2) > 1"), "or counts by amounts"},
-        {"a sum of amounts", WHEN("sum(prices ^+ prices) > 1"), "`sum(prices)`"},
-        {"less amounts", WHEN("prices ^<= prices"), "`sum(prices)`"},
+        {"amounts plus counts", WHEN("sum(prices ^+ goods) > 1"), "with amounts or an integer"},
+        {"amounts as divisor", WHEN("sum(prices ^/ prices) > 1"), "amounts by an integer"},
+        {"less amounts", WHEN("prices ^<= prices"), "`sum(prices) > 0`"},
         {"more counts", WHEN("goods ^> parcel"), "use `<=` or `>=`"},
         {"amounts as counts", ENTRY("set: {goods: goods ^* prices}"), "cannot be set to amounts"},
         {"a sum of a list", WHEN("^sum(tags) > 1"), "use counts or amounts"},
@@ -160,6 +161,9 @@ rejects_wrong_timeouts(void **state)
         {"amounts", REMINDER("{from: A, set: {^n1: sum(goods * prices)}}"), "an amount for each"},
         {"amounts in a condition",
          REMINDER("[{from: A, when: ^sum(prices * goods) > 0}, {from: A}]"), "may have no amount"},
+        {"lines", REMINDER("{from: A, set: {^prices: prices - 1}}"), "may be out of range"},
+        {"lines in a condition", REMINDER("[{from: A, when: ^sum(prices * n1) > 0}, {from: A}]"),
+         "may be out of range"},
         {"an indexed list", REMINDER("{from: A, set: {^ids: ids + id}}"), "holds only 64 strings"},
         {"a copy", REMINDER("{from: A, set: {^ids: tags}}"), "holds only 64 strings"},
     };
@@ -182,7 +186,7 @@ warns_of_empty_counts_and_personal_copies(void **state)
 }
 
 static void
-only_the_new_words_need_level_6(void **state)
+each_word_needs_its_level(void **state)
 {
     (void)state;
     static const struct {
@@ -206,6 +210,12 @@ only_the_new_words_need_level_6(void **state)
         {ONE("type: string, indexed: loose"), LEVEL_6},
         {ONE("type: string, personal: true") "forget: 1s\n", LEVEL_6},
         {HEAD STATES("{timeouts: [" AFTER "]}"), LEVEL_6},
+        {WHEN("sum(prices * goods) > 0"), LEVEL_6},
+        {WHEN("sum(prices * prices) > 0"), LEVEL_14},
+        {ENTRY("set: {prices: 100 - prices}"), LEVEL_14},
+        {ENTRY("then: [{order: in, event: go, with: {a: prices / 2}}]"), LEVEL_14},
+        {ONE("type: amounts") "migrate: {set: {a: a * 100}}\n", LEVEL_14},
+        {ONE("type: counts, indexed: true"), LEVEL_14},
         {REMINDER("{from: A, set: {n1: n1 * n1 / 100, ids: ids - id, tags: tags + id}}"), LEVEL_6},
     };
     for (size_t i = 0; i < COUNT(table); i++) {
@@ -296,7 +306,7 @@ main(void)
         cmocka_unit_test(rejects_wrong_declarations),
         cmocka_unit_test(rejects_wrong_timeouts),
         cmocka_unit_test(warns_of_empty_counts_and_personal_copies),
-        cmocka_unit_test(only_the_new_words_need_level_6),
+        cmocka_unit_test(each_word_needs_its_level),
         cmocka_unit_test(refuses_results_that_are_out_of_range),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

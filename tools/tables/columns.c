@@ -49,7 +49,7 @@ has_content(const struct columns *columns, int32_t content)
             return true;
         }
     }
-    return false;
+    return content >= 0 && content == columns->created_copy;
 }
 
 bool
@@ -209,6 +209,22 @@ cut_item_name(struct columns *columns, struct bytes *target, struct field *field
     target->size = size;
 }
 
+/* Lets a column fill both `created_at` and a timestamp, which can have an index. `*content` is the
+ * column's first use. */
+static bool
+share_with_created(struct columns *columns, int32_t *content, int32_t second)
+{
+    const struct field other = {.content = *content == COLUMN_CREATED ? second : *content};
+    if ((*content != COLUMN_CREATED && second != COLUMN_CREATED) || other.content < 0 ||
+        !field_is_time(columns->machine, &other) ||
+        (columns->created_copy >= 0 && columns->created_copy != other.content)) {
+        return false;
+    }
+    columns->created_copy = other.content;
+    *content = COLUMN_CREATED;
+    return true;
+}
+
 /* Adds a map whose parts have been read. Returns NULL, or the problem. */
 static const char *
 add_map_field(struct columns *columns, struct field field)
@@ -232,7 +248,8 @@ add_map_field(struct columns *columns, struct field field)
         *content = field.content;
         columns->zeros[field.source] = field.zeros;
         columns->is_negated[field.source] = field.is_negated;
-    } else if (*content != field.content && field.content != COLUMN_IGNORED) {
+    } else if (*content != field.content && field.content != COLUMN_IGNORED &&
+               !share_with_created(columns, content, field.content)) {
         return "another --map already assigns this column";
     }
     return NULL;
@@ -364,6 +381,7 @@ columns_make(struct columns *columns, const struct machine *machine,
 {
     QO_PRE(options->maps_count <= RECORD_MAPS_MAX);
     *columns = (struct columns){.machine = machine,
+                                .created_copy = -1,
                                 .id_name = options->rows_are_resources ? "name" : "id"};
     if (!add_maps(columns, options)) {
         return false;

@@ -76,7 +76,8 @@ struct columns {
     uint32_t count, maps_count;          /* The first `maps_count` names come from the maps. */
     struct field items[RECORD_MAPS_MAX]; /* The item maps. */
     uint32_t items_count;
-    bool skips_unnamed; /* `SKU=name?`: a row without a name is not a resource. */
+    int32_t created_copy; /* The attribute that shares its column with `created_at`, or -1. */
+    bool skips_unnamed;   /* `SKU=name?`: a row without a name is not a resource. */
 };
 
 /* Builds the list of column names. If a map is invalid, prints it and returns false. */

@@ -266,6 +266,17 @@ compare_times(struct record *record)
     (void)record_reject(record, "`entered_at` (%s) is before `created_at` (%s)", entered, created);
 }
 
+static void
+copy_created(const struct records *records, struct record *record)
+{
+    const int32_t attribute = records->columns.created_copy;
+    if (attribute >= 0 && record->created_us != 0) {
+        const struct bytes name = machine_attribute_name(records->machine, (uint16_t)attribute);
+        (void)json_object_setn_new(record->attributes, (const char *)name.data, name.size,
+                                   json_integer(record->created_us));
+    }
+}
+
 /* Rejects a record if an earlier valid one has the same id. */
 static void
 reject_repeated(struct records *records, struct record *record)
@@ -573,6 +584,7 @@ records_next(struct records *records, struct record *record_out)
         records_read_refused_id(records, record_out);
     }
     compare_times(record_out);
+    copy_created(records, record_out);
     records_check_sums(records, record_out);
     if (!records->options->rows_are_steps) {
         (void)record_convert_money(record_out, NULL);

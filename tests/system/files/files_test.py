@@ -276,6 +276,15 @@ class Orders(Files):
         self.assertEqual((sums["imported"], sums["there_already"]), (0, 2))
         self.assertEqual(self.order("t-2")["version"], second["version"])
 
+    def test_one_column_fills_created_at_and_an_attribute(self):
+        maps = ["--map=ordered=created_at", "--map=ordered=paid_at"]
+        for order, text in (("table", "id,customer,ordered\ntable,a,2024-01-01 08:00\n"),
+                            ("json", '{"id": "json", "customer": "a", "ordered": "2024-01-01 08:00"}\n')):
+            self.load(0, text, "-m", "shop", "--state=PAID", *maps)
+            stored = self.order(order)
+            self.assertEqual([stored["created_at"], stored["attributes"]["paid_at"]], [1704096000000000] * 2)
+            maps.reverse()
+
     def test_import_with_original_times(self):
         table = ("id,state,customer,paid_at,ordered,created_at,entered_at\n"
                  "old,PAID,a,2024-01-02,2024-01-01 08:00,,2024-01-02 09:00\n"

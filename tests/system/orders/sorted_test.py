@@ -293,8 +293,12 @@ class Parameters(harness.Test):
                               ("prefix", {"by": "text", "prefix": "a", "below": 1}),
                               ("prefix", {"by": "text", "prefix": ""}),
                               ("prefix", {"by": "phone", "prefix": "( "}),
+                              ("below", {"by": "due", "below": 1_800_000_000_000}),
+                              ("at_least", {"by": "due", "at_least": 1_800_000_000}),
                               ("below", {"by": "number", "below": 2**63})):
             self.assertEqual(self.refused(100, self.call, **params)["field"], field, params)
+        for by, bound in ("due", 0), ("due", -315 * 10**12), ("due", 253 * 10**15), ("number", 1_800_000_000):
+            self.assertIn("orders", self.call(by=by, below=bound))
         for name in "late", "code", "unknown":
             self.assertEqual(self.refused(200, self.call, by=name)["what"], "attribute")
 

@@ -67,4 +67,8 @@ void engine_fail(struct engine *engine, struct engine_request *request, enum qo_
 void engine_fail_because(struct engine *engine, struct engine_request *request, enum qo_error error,
                          const char *reason);
 
+/* Reports whether `keep` and `forget` must wait: during a pause, and while a member is damaged,
+ * which would exit when it reads the old orders (decisions/0042-scrub.md). */
+bool engine_suspends_retention(const struct engine *engine);
+
 #endif

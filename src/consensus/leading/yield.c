@@ -178,6 +178,20 @@ consensus_has_intact_source(const struct consensus *consensus, uint32_t except)
     return false;
 }
 
+bool
+consensus_has_damaged_member(const struct consensus *consensus)
+{
+    const struct raft_configuration *configuration = &consensus->raft.configuration;
+    const struct fitness *fitness = &consensus->fitness;
+    bool is_found = fitness->damaged;
+    for (unsigned i = 0; !consensus->without_log && i < configuration->n; i++) {
+        uint32_t id = (uint32_t)configuration->servers[i].id;
+        is_found = is_found || ((fitness_flags(fitness, id) & FITNESS_DAMAGED) != 0 &&
+                                !fitness_is_gone(fitness, id));
+    }
+    return is_found;
+}
+
 void
 consensus_set_damaged(struct consensus *consensus, bool damaged)
 {

@@ -211,6 +211,25 @@ class LastIntactMember(Damage):
         self.await_damaged(2)
 
 
+class Retention(Damage):
+    nodes = 3
+
+    def test_it_waits_for_the_rebuild(self):
+        def exists():
+            return self.ctl("order", "get", "old", status=None).returncode == 0
+
+        self.flip(1)
+        self.scrub(1)
+        self.await_damaged(1)
+        leader = self.cluster.leader([2, 3])
+        self.cluster.call(leader, "machine.put", source=MACHINE.replace("sale", "cart") + "keep: 1s")
+        self.ctl("order", "create", "old", "cart")
+        self.cluster.outlast(leader, 5500)  # The period, and the time between two rounds.
+        self.assertTrue(exists())
+        self.rebuild(1)
+        harness.eventually(lambda: not exists(), what="the removal")
+
+
 class RecentEvents(Damage):
     def test_the_node_survives_its_backups_and_a_restore_names_the_intact_state(self):
         intact_seq = self.create_order()

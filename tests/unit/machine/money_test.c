@@ -270,6 +270,39 @@ compute(const char *expression, int64_t a, int64_t b, int64_t *result_out)
     return refusal.flaw;
 }
 
+/* The cost decides where an entry is cut, so it must be that of 0.9.0. */
+static void
+a_refused_difference_costs_all_its_names(void **state)
+{
+    (void)state;
+    const char *source =
+        HEAD "attributes: {a: {type: counts}, b: {type: counts}, c: {type: counts}}\n" STATES(
+            "{}") "  create: {set: {c: a - b}}\n";
+    struct machine *machine = open_text(source, source);
+    uint64_t spent[2];
+    for (int i = 0; i < 2; i++) {
+        struct buf list = {0}, out = {0};
+        struct attributes_builder builder = attributes_build(&list);
+        attributes_append(&builder, bytes_text("a"), VALUE_MAP, bytes_text("\x82\xa1x\1\xa1y\1"));
+        attributes_append(&builder, bytes_text("b"), VALUE_MAP,
+                          bytes_text(i == 0 ? "\x81\xa1x\2" : "\x81\xa1y\2"));
+        struct arena arena = {0};
+        struct machine_budget budget = {.limit = UINT64_MAX};
+        const struct machine_command command = {
+            .brought = attributes_built(&builder), .arena = &arena, .budget = &budget};
+        struct machine_step step;
+        struct machine_refusal refusal;
+        assert_int_equal(machine_create(machine, &command, &out, &step, &refusal),
+                         QO_INVALID_ATTRIBUTE);
+        spent[i] = budget.spent;
+        buf_free(&list);
+        buf_free(&out);
+        arena_free(&arena);
+    }
+    assert_int_equal(spent[0], spent[1]);
+    machine_close(machine);
+}
+
 static void
 refuses_results_that_are_out_of_range(void **state)
 {
@@ -307,6 +340,7 @@ main(void)
         cmocka_unit_test(rejects_wrong_timeouts),
         cmocka_unit_test(warns_of_empty_counts_and_personal_copies),
         cmocka_unit_test(each_word_needs_its_level),
+        cmocka_unit_test(a_refused_difference_costs_all_its_names),
         cmocka_unit_test(refuses_results_that_are_out_of_range),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -143,19 +143,24 @@ select_text(struct spellings *spellings, struct loose_attribute *attribute, stru
     return true;
 }
 
-/* The value is a string, or a list if another version of the machine declares it so. */
+/* The value is a string, or a list or a map if another version of the machine declares it so. */
 static bool
 select_value(struct spellings *spellings, struct loose_attribute *attribute,
              const struct attribute *held)
 {
     struct wire_reader reader = wire_reader_of(held->value);
     bool selects = false;
-    for (uint32_t left = held->type == VALUE_LIST ? wire_read_array(&reader) : 1; left > 0;
-         left--) {
+    const uint32_t count = held->type == VALUE_LIST  ? wire_read_array(&reader)
+                           : held->type == VALUE_MAP ? wire_read_map(&reader)
+                                                     : 1;
+    for (uint32_t i = 0; i < count; i++) {
         enum wire_kind kind;
         if (wire_peek(&reader, &kind) && kind == WIRE_STR) {
             selects = select_text(spellings, attribute, wire_read_text(&reader)) || selects;
         } else {
+            (void)wire_skip(&reader, NULL);
+        }
+        if (held->type == VALUE_MAP) {
             (void)wire_skip(&reader, NULL);
         }
     }

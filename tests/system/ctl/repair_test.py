@@ -95,12 +95,13 @@ class Erasures(Repairing):
 
     def test_the_list_of_requests(self):
         others = ("phone: {type: string, personal: true, indexed: loose}, mails: {type: list}, "
+                  "guests: {type: counts}, "
                   "number: {type: integer, personal: true}, address: {type: string, personal: true}")
         self.put(f"{others}, customer: {{type: string, personal: true}}")
         people = {"loose": {"phone": "+43 (1) 234-56"},
                   "listed": {"mails": ["a@example.org", "b@example.org"]},
                   "numbered": {"number": LARGE}, "renamed": {"customer": "Müller, Jo"}, "a=b": {},
-                  "other": {"number": LARGE + 1}}
+                  "counted": {"guests": {"ann": 1, "bob": 2}}, "other": {"number": LARGE + 1}}
         for name, values in people.items():
             self.create(name, "close", address="Hill Road", **values)
         node = self.start_test_node()
@@ -118,10 +119,10 @@ class Erasures(Repairing):
         self.assertEqual(self.values("address"), {})
 
         text = (f"phone = +43 123456 \r\n\r\n mails=B@example.org\r\nnumber={LARGE}\r\n"
-                f"client=\"Müller, Jo\"\r\n\t{self.id_of('a=b')}\r\ncustomer:=\"absent\"")
+                f"client=\"Müller, Jo\"\r\n\t{self.id_of('a=b')}\r\ncustomer:=\"absent\"\r\nguests=bob")
         for encoding in "utf-8-sig", "utf-16", "windows-1252":
             self.requests.write_bytes(text.encode(encoding))
-            self.assertEqual(self.repair(*WRONG, *node, "--encoding=cp1252")["reasons"], {"requested": 5})
+            self.assertEqual(self.repair(*WRONG, *node, "--encoding=cp1252")["reasons"], {"requested": 6})
             self.assertIn("matches line 7 of", self.result.stderr)
         self.assertEqual((self.values("address"), self.values("number")),
                          ({"other": "Hill Road"}, {"other": LARGE + 1}))

@@ -325,6 +325,20 @@ repair_requests_add_pending(struct repair *run)
 
 /* -- Orders ---------------------------------------------------------------------------------- */
 
+/* Returns the items of a list, the names of a map, or else the value itself, as a new list. */
+static json_t *
+list_parts(json_t *value)
+{
+    if (!json_is_object(value)) {
+        return json_is_array(value) ? json_incref(value) : json_pack("[O]", value);
+    }
+    json_t *names = json_array();
+    for (void *at = json_object_iter(value); at != NULL; at = json_object_iter_next(value, at)) {
+        json_add(names, json_text(json_object_iter_key(at)));
+    }
+    return names;
+}
+
 static bool
 has_requested_value(struct repair *run, const json_t *order)
 {
@@ -335,14 +349,15 @@ has_requested_value(struct repair *run, const json_t *order)
     bool is_found = false;
     json_object_foreach(json_object_get(order, "attributes"), name, value)
     {
-        const size_t count = json_is_array(value) ? json_array_size(value) : 1;
-        for (size_t i = 0; i < count; i++) {
-            make_key(run, name, json_is_array(value) ? json_array_get(value, i) : value, &key);
+        json_t *parts = list_parts(value);
+        for (size_t i = 0; i < json_array_size(parts); i++) {
+            make_key(run, name, json_array_get(parts, i), &key);
             if (json_object_getn(requests->keys, (const char *)key.data, key.size) != NULL) {
                 (void)json_object_deln(requests->unmatched, (const char *)key.data, key.size);
                 is_found = true;
             }
         }
+        json_decref(parts);
     }
     buf_free(&key);
     return is_found;

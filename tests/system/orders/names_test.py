@@ -91,9 +91,6 @@ class BruteForce(Baskets):
             self.assertEqual(self.find(sku), wanted, sku)
             counted = self.call("order.count", machine=self.machine, match={self.goods: sku})
             self.assertEqual(counted["total"], len(wanted))
-        self.assertEqual(sorted(order["id"] for order in self.select(by=self.goods, prefix="Sku-209")),
-                         sorted(order for order, goods in held.items()
-                                if any(sku.startswith("Sku-209") for sku in goods)))
         return held
 
     def test_searches_agree_with_a_scan(self):
@@ -130,7 +127,7 @@ class Interfaces(Baskets):
         for name in "Salmon", "42":
             listed = self.ctl("order", "list", self.machine, "--match", f"goods={name}", "-o", "jsonl")
             self.assertEqual([json.loads(line)["id"] for line in listed.stdout.splitlines()], ["b"])
-        exported = self.ctl("order", "export", self.machine, "--by", "goods", "--prefix", "Sal").stdout
+        exported = self.ctl("order", "export", self.machine, "--match", "goods=Salmon").stdout
         self.assertEqual(len(exported.splitlines()), 2)
 
         take = {"machine": self.machine, "state": "OPEN", "event": "look"}

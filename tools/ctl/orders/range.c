@@ -6,7 +6,6 @@
 
 #include "common/assert.h"
 #include "machine/lineage.h"
-#include "machine/match.h"
 #include "tables/typed.h"
 #include "tools/json.h"
 #include "tools/times.h"
@@ -52,12 +51,12 @@ check_type(const struct range *range)
 {
     const struct ctl *ctl = range->ctl;
     bool is_valid = ctl->prefix != NULL
-                        ? range->type == MACHINE_STRING || match_has_parts(range->type)
+                        ? range->type == MACHINE_STRING || range->type == MACHINE_LIST
                         : range->type == MACHINE_INTEGER || range->type == MACHINE_TIMESTAMP;
     if (!is_valid) {
         fprintf(stderr,
                 "quorderctl: `%s` is %s. --by requires a whole number or a time, or with --prefix "
-                "a string, a list, counts or amounts.\n",
+                "a string or a list.\n",
                 ctl->by, range->type == MACHINE_ENUM ? "an enum" : typed_name(range->type));
     }
     return is_valid;

@@ -458,7 +458,7 @@ class AsyncClient:
         unique attribute and is not in a final state.
 
         `by` sorts by an indexed attribute instead, and omits the orders without it. `at_least` and `below`
-        bound an integer or a timestamp. Other types require `prefix`."""
+        bound an integer or a timestamp. A string or a list requires `prefix`."""
         params = {"machine": machine, "state": state, "states": states, "match": match,
                   "entered_after": entered_after, "entered_before": entered_before,
                   "by": by, "at_least": at_least, "below": below, "prefix": prefix,

@@ -300,6 +300,12 @@ add_maps(struct columns *columns, const struct record_options *options)
     }
     columns->maps_count = columns->count;
     for (uint32_t i = 0; i < columns->count; i++) {
+        if (columns->created_copy >= 0 && columns->contents[i] == columns->created_copy) {
+            fprintf(stderr,
+                    "--map: the column of `created_at` already fills the attribute of '%s'.\n",
+                    columns->names[i]);
+            return false;
+        }
         if (columns_is_sum(columns, columns->contents[i])) {
             fprintf(stderr,
                     "--map: another column is added to the attribute of '%s'; use += for "

@@ -284,6 +284,7 @@ class Orders(Files):
             stored = self.order(order)
             self.assertEqual([stored["created_at"], stored["attributes"]["paid_at"]], [1704096000000000] * 2)
             maps.reverse()
+        self.assertIn("already fills", self.load(2, text, "-m", "shop", *maps, "--map=paid=paid_at")[1])
 
     def test_import_with_original_times(self):
         table = ("id,state,customer,paid_at,ordered,created_at,entered_at\n"

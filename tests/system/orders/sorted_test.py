@@ -294,6 +294,8 @@ class Parameters(harness.Test):
                               ("prefix", {"by": "text", "prefix": ""}),
                               ("prefix", {"by": "phone", "prefix": "( "}),
                               ("below", {"by": "due", "below": 1_800_000_000_000}),
+                              ("entered_after", {"entered_after": 1_800_000_000}),
+                              ("entered_before", {"entered_before": 1_800_000_000_123}),
                               ("at_least", {"by": "due", "at_least": 1_800_000_000}),
                               ("below", {"by": "number", "below": 2**63})):
             self.assertEqual(self.refused(100, self.call, **params)["field"], field, params)

@@ -502,8 +502,8 @@ cleans_tick(struct node *node, int64_t now_us)
     struct cleans *cleans = node->cleans;
     if (store_damage(node->store) != 0) {
         reject_for_damage(cleans);
-        if (cleans->step == STEP_IDLE || cleans->step == STEP_STORE) {
-            return;
+        if (cleans->step < STEP_LOG) {
+            return; /* The earlier steps read the store. */
         }
     }
     bool wanted = review_goals(cleans, now_us);

@@ -230,6 +230,22 @@ class Retention(Damage):
         harness.eventually(lambda: not exists(), what="the removal")
 
 
+class NewIndex(Damage):
+    def test_it_is_filled_only_after_the_finding(self):
+        def is_complete():
+            return self.cluster.call(1, "order.list", machine="sale", match={"note": "none"})["complete"]
+
+        _, repair = self.flip(1)
+        self.scrub(1)
+        self.cluster.call(1, "machine.put",
+                          source=MACHINE.replace("version: 1", "version: 2").replace("unique", "indexed"))
+        self.cluster.outlast(1, 2000)  # Indexes are filled every second.
+        self.assertFalse(is_complete())
+        repair()
+        self.scrub(1)
+        harness.eventually(is_complete, what="the index")
+
+
 class RecentEvents(Damage):
     def test_the_node_survives_its_backups_and_a_restore_names_the_intact_state(self):
         intact_seq = self.create_order()

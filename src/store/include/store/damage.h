@@ -5,7 +5,7 @@
  * and ends with the store. It is copied into checkpoints, and thus marks backups and transfers.
  *
  * Any other read of a damaged block ends the process. So a store with a finding runs no
- * background job that reads rows, apart from timeouts and requested erasures. A column family
+ * background job that reads rows, apart from timeouts. A column family
  * with a damaged table is not compacted, automatically or manually, though a running compaction
  * continues. Writes do not stall, but its flushed files pile up, so reads slow down and the disk
  * fills.

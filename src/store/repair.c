@@ -140,15 +140,7 @@ is_current_row(struct store *store, struct bytes key, struct buf *encoded)
     if (!order_record_decode(buf_bytes(encoded), &record)) {
         qo_fatal(FATAL_CORRUPT, "store: order '%.*s' does not decode", BYTES_FORMAT(row.id));
     }
-    struct buf keys = {0};
-    bool is_found = false;
-    index_list_keys(store, row, row.id, &record, &keys);
-    for (size_t at = 0; !is_found && at < keys.size; at += sizeof(struct key)) {
-        const struct key *own = (const void *)(keys.data + at);
-        is_found = bytes_equal(key, bytes_make(own->bytes, own->size));
-    }
-    buf_free(&keys);
-    return is_found;
+    return index_has_key(store, row, &record, key);
 }
 
 /* Returns whether the row was deleted. The first check needs no lock, so commits wait only for the

@@ -80,6 +80,21 @@ index_list_keys(const struct store *store, struct store_indexed row, struct byte
     match_values_free(&values);
 }
 
+bool
+index_has_key(const struct store *store, struct store_indexed row,
+              const struct order_record *record, struct bytes key)
+{
+    struct buf keys = {0};
+    bool is_found = false;
+    index_list_keys(store, row, row.id, record, &keys);
+    for (size_t at = 0; !is_found && at < keys.size; at += sizeof(struct key)) {
+        const struct key *own = (const void *)(keys.data + at);
+        is_found = bytes_equal(key, bytes_make(own->bytes, own->size));
+    }
+    buf_free(&keys);
+    return is_found;
+}
+
 /* Returns a negative number if `a` comes before `b`. */
 static int
 compare_match_places(const struct store_matches *matches, const struct late_place *a,

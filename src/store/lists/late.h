@@ -42,6 +42,9 @@ void late_write_all(struct store *store, uint64_t seq);
 
 /* Returns an index by its number, which must exist. */
 const struct machine_index *index_of(const struct store *store, uint16_t machine, uint16_t number);
+/* Reports whether the order has the row with this key. Ignores the value and the time in `row`. */
+bool index_has_key(const struct store *store, struct store_indexed row,
+                   const struct order_record *record, struct bytes key);
 /* Appends the keys (struct key) of an order's rows in the index that `row` names. */
 void index_list_keys(const struct store *store, struct store_indexed row, struct bytes id,
                      const struct order_record *record, struct buf *keys_out);

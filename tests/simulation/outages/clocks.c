@@ -126,7 +126,7 @@ disturb_members(void)
 static void
 silence_jumped_member(uint64_t seq)
 {
-    const int64_t silent_us = 3 * QO_CLOCK_TRIP_MS_MAX * INT64_C(1000) + RECOVERY_US;
+    const int64_t silent_us = INT64_C(3000) * QO_CLOCK_TRIP_MS_MAX + RECOVERY_US;
     member_stop(jump.first, silent_us);
     distance_run_for(silent_us + RECOVERY_US);
     EXPECT(model_seq() == seq, "a missing clock has ended the doubt");

@@ -5,10 +5,10 @@
  * and ends with the store. It is copied into checkpoints, and thus marks backups and transfers.
  *
  * Any other read of a damaged block ends the process. So a store with a finding runs no
- * background job that reads rows, apart from timeouts. A column family
- * with a damaged table is not compacted, automatically or manually, though a running compaction
- * continues. Writes do not stall, but its flushed files pile up, so reads slow down and the disk
- * fills.
+ * background job that reads rows, apart from timeouts, and checkpoints, which open the tables. A
+ * column family with a damaged table is not compacted, automatically or manually, though a running
+ * compaction continues. Writes do not stall, but its flushed files pile up, so reads slow down and
+ * the disk fills.
  *
  * The simulator replaces these functions. Thread: any; blocks on disk, except for store_damage().
  */

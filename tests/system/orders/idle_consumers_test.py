@@ -81,6 +81,8 @@ class IdleConsumers(harness.Test):
             self.call("order.transition", id=f"old-{n}", event="cancel")
             self.expect_pass_after(lambda: self.write_unrelated(PASS_EVENTS))
         self.cluster.advance(2 * 3600)
-        self.assertEqual(self.call("consumer.take", name="abandoned")["stopped"], "position_lost")
+        self.refused(200, self.call, "order.get", id="old-5")
+        # Without a worker, the removals themselves move the position.
+        self.assertIsNone(self.call("consumer.list", name="abandoned")["consumers"][0]["stopped"])
         self.ship("new")
         self.assertEqual(self.delivered(take), [("new", "ship")])

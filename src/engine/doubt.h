@@ -24,7 +24,7 @@
 #include "common/clock_guard.h"
 #include "engine/engine.h"
 
-/* The latest time and level of some entries. */
+/* The highest time and level among a set of entries. */
 struct log_mark {
     int64_t time;
     uint8_t level;

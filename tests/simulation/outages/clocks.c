@@ -132,7 +132,7 @@ silence_jumped_member(uint64_t seq)
     EXPECT(model_seq() == seq, "a missing clock has ended the doubt");
 }
 
-/* The same member later leads again, with what it remembers. */
+/* An isolated leader accepts the time, but its entry is lost. It later leads again. */
 static void
 lose_acceptance(void)
 {

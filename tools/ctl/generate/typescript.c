@@ -27,7 +27,7 @@ static const struct {
     [MACHINE_INTEGER] = {"integer", "number | bigint", "number | bigint"},
     [MACHINE_NUMBER] = {"number", "number", "number"},
     [MACHINE_BOOLEAN] = {"boolean", "boolean", "boolean"},
-    [MACHINE_TIMESTAMP] = {"integer", "number | bigint", "Date | number | bigint"},
+    [MACHINE_TIMESTAMP] = {"integer", "number | bigint", "quorder.Time | number | bigint"},
     [MACHINE_LIST] = {"list", "quorder.Stored[]", "readonly quorder.Value[]"},
     [MACHINE_MAP] = {"map", "Record<string, quorder.Stored>", "quorder.Attributes"},
     [MACHINE_COUNTS] = {"counts", "Record<string, number>", "Record<string, number | bigint>"},
@@ -53,7 +53,7 @@ static const char reading[] =
     "export async function getOrder(\n"
     "  client: quorder.Client,\n"
     "  id: string,\n"
-    "  options?: quorder.ReadOptions & { asOf?: number | Date },\n"
+    "  options?: quorder.ReadOptions & { asOf?: number | quorder.Time },\n"
     "): Promise<Order> {\n"
     "  return parseOrder(await client.get(id, options));\n"
     "}\n"

@@ -3,7 +3,7 @@
 
 const { Client } = require('./client.js');
 const { clearTimeout, readFileSync, setTimeout, spawn } = require('./system.js');
-const { isDate } = require('./values.js');
+const { isDate, isTime } = require('./values.js');
 
 /** @typedef {import('../testing.js').TestNode} TestNode */
 /** @typedef {import('../testing.js').NodeOptions} NodeOptions */
@@ -38,6 +38,12 @@ function readAddress(child) {
   }).finally(() => clearTimeout(timer));
 }
 
+/** @param {import('../index.js').Time} time */
+function formatTime(time) {
+  if (isDate(time)) return time.toISOString();
+  return ('toInstant' in time ? time.toInstant() : time).toString({ smallestUnit: 'microsecond' });
+}
+
 /** @param {Client} client @param {string | URL} file */
 async function putFile(client, file) {
   try {
@@ -60,7 +66,7 @@ async function startNode(...parameters) {
   // A fake `Date` often starts at 0, which the node rejects.
   const clock = (hasOptions && first.clock) || new Date(Math.max(1, Math.floor(Date.now() / 1000)) * 1000);
   const files = /** @type {(string | URL)[]} */ (parameters.slice(hasOptions ? 1 : 0));
-  const words = ['--dev', '--temporary', '--listen', '127.0.0.1:0', '--clock', clock.toISOString()];
+  const words = ['--dev', '--temporary', '--listen', '127.0.0.1:0', '--clock', formatTime(clock)];
   const child = spawn(process.env.QUORDERD || 'quorderd', [...words, '--log-level', 'warn']);
   const ended = new Promise((resolve) => child.on('close', resolve));
   /** @type {Client[]} */
@@ -80,7 +86,7 @@ async function startNode(...parameters) {
     return {
       client,
       address,
-      advance: (time) => control.call('clock.advance', isDate(time) ? { to: time } : { byMs: time }),
+      advance: (time) => control.call('clock.advance', isTime(time) ? { to: time } : { byMs: time }),
       now: async () => new Date(Number((await control.call('ping')).at) / 1000),
       fault: async (next) => void (await control.call('test.fault', { next })),
       stop,

@@ -12,10 +12,19 @@ const encoder = new Encoder({ useBigInt64: true });
 // UTF-8 would silently replace a lone surrogate.
 const HALF_CHARACTER = 'half of a character; cut strings between characters, or use toWellFormed()';
 const CONVERT = 'convert it to a string, a number, an array or a plain object';
+const EXACT_TIMES = new Set(['Temporal.Instant', 'Temporal.ZonedDateTime']);
+const INEXACT_TIME = 'which is not an exact time; pass an Instant or a ZonedDateTime, or a number or a string';
 
 // `instanceof` is not enough: Jest runs each test with its own classes, and its fake timers replace `Date`.
 /** @param {unknown} value @returns {value is Date} */
 const isDate = (value) => value instanceof Date || types.isDate(value);
+/** @param {any} value @returns {string | undefined} a name such as `Temporal.PlainDate` */
+function temporalType(value) {
+  const tag = value?.[Symbol.toStringTag];
+  return typeof tag === 'string' && tag.startsWith('Temporal.') ? tag : undefined;
+}
+/** @param {unknown} value @returns {value is import('../index.js').Time} */
+const isTime = (value) => isDate(value) || EXACT_TIMES.has(temporalType(value) ?? '');
 /** @param {unknown} value @returns {value is Uint8Array} */
 const isBytes = (value) => ArrayBuffer.isView(value);
 
@@ -66,10 +75,14 @@ function setOwn(object, key, value) {
 }
 
 /**
- * @param {Date} time
+ * @param {import('../index.js').Time} time
  * @param {string} field
  */
 function toMicroseconds(time, field) {
+  if (!isDate(time)) {
+    const ns = time.epochNanoseconds;
+    return ns / 1000n - (ns % 1000n < 0n ? 1n : 0n); // Rounds down, also before 1970.
+  }
   const ms = time.getTime();
   return Number.isNaN(ms) ? rejectValue(field, 'is not a valid date') : BigInt(ms) * 1000n;
 }
@@ -81,12 +94,13 @@ function toMicroseconds(time, field) {
  */
 function objectToWire(value, field, depth) {
   if (depth > NESTING) rejectValue(field, 'is nested too deep');
-  if (isDate(value)) return toMicroseconds(value, field);
+  if (isTime(value)) return toMicroseconds(value, field);
   if (Array.isArray(value)) {
     return Array.from(value, (item, i) => toWire(item, `${field}[${i}]`, depth));
   }
   const kind = Object.getPrototypeOf(value);
   if (kind !== null && Object.getPrototypeOf(kind) !== null) {
+    if (temporalType(value)) rejectValue(field, `cannot be a ${temporalType(value)}, ${INEXACT_TIME}`);
     rejectValue(field, `cannot be a ${value.constructor?.name || 'derived object'}; ${CONVERT}`);
   }
   if (typeof /** @type {any} */ (value).toJSON === 'function') {
@@ -298,5 +312,5 @@ function copyParams(params) {
 }
 
 module.exports = {
-  copyOperations, copyParams, decodeMessage, encodeNotification, fromWire, isDate, Message, toParams,
+  copyOperations, copyParams, decodeMessage, encodeNotification, fromWire, isDate, isTime, Message, toParams,
 };

@@ -89,6 +89,28 @@ test('times after the year 2255 are exact', async () => {
   assert.deepEqual((await q.list('toggle', { enteredAfter: due.getTime() * 1000 })).orders, []);
 });
 
+test('exact Temporal times keep their microseconds', async () => {
+  const id = await order();
+  const instant = Temporal.Instant.from('2026-01-01T00:00:00.123456789Z');
+  const many = [instant.toZonedDateTimeISO('America/Chicago'), new Temporal.Instant(-1n)];
+  const { at } = await q.send(id, 'go', { due: instant, many });
+  const us = 1_767_225_600_123_456;
+  assert.deepEqual((await q.get(id)).attributes, { due: us, many: [us, -1] });
+  const sent = new Temporal.Instant(BigInt(at) * 1000n);
+  const [enteredAfter, enteredBefore] = [sent.subtract({ microseconds: 1 }), sent.add({ microseconds: 1 })];
+  const { orders } = await q.list('toggle', { state: 'B', enteredAfter, enteredBefore });
+  assert.deepEqual(orders.map((one) => one.id), [id]);
+});
+
+test('other Temporal values are rejected with a remedy', async () => {
+  const local = Temporal.PlainDateTime.from('2026-01-01T12:00');
+  for (const due of [local, local.toPlainDate(), local.toPlainTime(), Temporal.Duration.from('P1D')]) {
+    const message = /cannot be a Temporal\.\w+, which is not an exact time; pass an Instant/;
+    // @ts-expect-error The types reject it too.
+    await assert.rejects(q.send('none', 'go', { due }), { name: 'BadRequest', field: 'attributes.due', message });
+  }
+});
+
 test('bounds can be dates and have 64 bits, and only lists accept them', async () => {
   await q.putMachine(`{machine: bill, version: 1, initial: A, states: {A: {}, B: {final: true}},
     attributes: {due: {type: timestamp, indexed: true}, cents: {type: integer, indexed: true}},

@@ -52,6 +52,14 @@ test('`await using` closes a client and stops a node', async () => {
   for (const client of clients) await assert.rejects(client.ping(), quorder.Closed);
 });
 
+test('the clock of a test node accepts Temporal times', async () => {
+  process.env.QUORDERD = QUORDERD;
+  const clock = Temporal.ZonedDateTime.from('2026-01-01T01:00:00.000001999[Europe/Berlin]');
+  await using node = await startNode({ clock });
+  assert.equal((await node.advance(1)).at, 1_767_225_600_001_001);
+  assert.equal((await node.advance(clock.toInstant().add({ seconds: 1 }))).at, 1_767_225_601_000_001);
+});
+
 test('a node for tests has a clock and faults, and leaves nothing behind', async (t) => {
   const place = await mkdtemp(join(tmpdir(), 'quorder-testing-'));
   t.after(() => rm(place, { recursive: true }));

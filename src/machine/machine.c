@@ -151,7 +151,7 @@ machine_forget(const struct machine *machine, struct bytes *text_out)
 bool
 machine_read_keep(struct bytes text, int64_t *us_out)
 {
-    return quantity_keep(text, us_out);
+    return quantity_period(text, us_out);
 }
 
 uint16_t

@@ -1,7 +1,11 @@
 /* See quantity.h. Thread: any; pure. */
 #include "quantity.h"
 
+#include <stdio.h>
+
 #include "definition.h"
+
+#define DAY_US (INT64_C(86400) * 1000 * 1000)
 
 static bool
 is_digit(uint8_t c)
@@ -21,7 +25,8 @@ parse_duration(struct bytes text, int64_t least, int64_t most, int64_t *us_out)
                  {"s", INT64_C(1000) * 1000},
                  {"m", INT64_C(60) * 1000 * 1000},
                  {"h", INT64_C(3600) * 1000 * 1000},
-                 {"d", INT64_C(86400) * 1000 * 1000}};
+                 {"d", DAY_US},
+                 {"w", 7 * DAY_US}};
     enum { DIGITS_MAX = 13 }; /* The longest duration, 36,500d, has 13 digits in milliseconds. */
     int64_t number = 0;
     size_t digits = 0;
@@ -45,16 +50,45 @@ parse_duration(struct bytes text, int64_t least, int64_t most, int64_t *us_out)
     return false;
 }
 
+static bool
+is_in_weeks(struct bytes text)
+{
+    return text.size > 0 && text.data[text.size - 1] == 'w';
+}
+
 bool
-quantity_duration(struct bytes text, int64_t *us_out)
+quantity_timeout(struct bytes text, int64_t *us_out)
 {
     return parse_duration(text, DURATION_US_MIN, DURATION_US_MAX, us_out);
 }
 
 bool
-quantity_keep(struct bytes text, int64_t *us_out)
+quantity_duration(struct bytes text, int64_t *us_out)
+{
+    return !is_in_weeks(text) && quantity_timeout(text, us_out);
+}
+
+bool
+quantity_period(struct bytes text, int64_t *us_out)
 {
     return parse_duration(text, KEEP_US_MIN, KEEP_US_MAX, us_out);
+}
+
+struct bytes
+quantity_stored_period(struct arena *arena, struct bytes text, int64_t us)
+{
+    if (!is_in_weeks(text)) {
+        return text;
+    }
+    char days[24];
+    (void)snprintf(days, sizeof days, "%lldd", (long long)(us / DAY_US));
+    return arena_copy(arena, bytes_text(days));
+}
+
+bool
+quantity_keep(struct bytes text, int64_t *us_out)
+{
+    return !is_in_weeks(text) && quantity_period(text, us_out);
 }
 
 /* Returns the number of digits from `at` on. */

@@ -59,15 +59,16 @@ read_period(struct draft *draft, struct pair pair, const char *example, struct b
     if (pair.key == NULL) {
         return;
     }
-    if (pair.value->kind != NODE_TEXT || !quantity_keep(pair.value->text, us_out)) {
+    if (pair.value->kind != NODE_TEXT || !quantity_period(pair.value->text, us_out)) {
         *us_out = 0;
         (void)DRAFT_ERROR(draft, read_blame(pair),
                           "`%s` must be a duration from 1s to 36500d, such as %s: a whole "
-                          "number without leading zeros, and ms, s, m, h or d",
+                          "number without leading zeros, and ms, s, m, h, d or w",
                           QUOTE(pair.key->text), example);
         return;
     }
-    const struct bytes text = *text_out = pair.value->text;
+    const struct bytes text = pair.value->text;
+    *text_out = quantity_stored_period(draft->arena, text, *us_out);
     if (text.data[text.size - 1] == 'm') {
         DRAFT_HARM(draft, pair.value, MACHINE_MINUTES,
                    "`%s: %s` is in minutes, not months: give months in days, or write "

@@ -14,7 +14,7 @@ static bool
 read_after(struct draft *draft, struct pair after, int64_t *after_us_out)
 {
     struct bytes text = after.value->text;
-    if (after.value->kind == NODE_TEXT && quantity_duration(text, after_us_out)) {
+    if (after.value->kind == NODE_TEXT && quantity_timeout(text, after_us_out)) {
         return true;
     }
     size_t name = 0; /* Size of a name at the start, as in `due_at + 4h`. */
@@ -28,7 +28,7 @@ read_after(struct draft *draft, struct pair after, int64_t *after_us_out)
     }
     return DRAFT_ERROR(draft, read_blame(after),
                        "`after` must be a duration from 1ms to 3650d, such as 90m: a whole number "
-                       "without leading zeros, and ms, s, m, h or d");
+                       "without leading zeros, and ms, s, m, h, d or w");
 }
 
 /* Reads `attribute`, `attribute + duration` or `attribute - duration`. */
@@ -41,7 +41,7 @@ read_at(struct draft *draft, struct pair at, struct definition_timeout *timeout)
     bool moved = earlier || (term != NULL && term->operation == EXPRESSION_ADD);
     const struct term *time = moved ? term->left : term;
     if (time == NULL || time->operation != EXPRESSION_ATTRIBUTE ||
-        (moved && !quantity_duration(term->right->text, &timeout->us))) {
+        (moved && !quantity_timeout(term->right->text, &timeout->us))) {
         return DRAFT_ERROR(
             draft, read_blame(at),
             "`at` must be an attribute of type timestamp, optionally with a duration "

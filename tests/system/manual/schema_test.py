@@ -62,6 +62,14 @@ class Schema(unittest.TestCase):
             for source in definitions:
                 self.assertEqual(errors(source), [], source)
 
+    def test_it_agrees_with_the_compiler_about_weeks_and_indexed_names(self):
+        file = harness.directory("schema") / "lines.yaml"
+        source = "keep: 2w" + VALID.replace("1h", "1w").replace(
+            "{key:", "{goods: {type: counts, indexed: true}, prices: {type: amounts, indexed: true}, key:")
+        file.write_text(source)
+        harness.ctl("machine", "check", file)
+        self.assertEqual(errors(source), [])
+
     def test_it_agrees_with_the_compiler_about_mistakes(self):
         file = harness.directory("schema") / "door.yaml"
         for source in VALID, *(VALID.replace(*mistake) for mistake in MISTAKES.items()):

@@ -125,12 +125,12 @@ class Options(Starting):
         return self.ctl("backup", "follow", self.backups, *words, status=2).stderr
 
     def test_the_range(self):
-        for value in "23h", "169h", "3", "0d", "weekly", "":
+        for value in "23h", "169h", "2w", "3", "0d", "weekly", "":
             self.assertIn("from 1d to 7d", self.rejection("--full-every", value))
 
     def test_the_period_must_fit_the_given_or_recorded_window(self):
         self.start("--keep", "2d", "--full-every", "48h")
-        self.assertIn("exceeds --keep 3d;", self.rejection("--keep", "3d", "--full-every", "4d"))
+        self.assertIn("exceeds --keep 3d;", self.rejection("--keep", "3d", "--full-every", "1w"))
         self.assertIn("exceeds --keep 2d, as recorded", self.rejection("--full-every", "49h"))
         self.assertEqual((self.backups / "keep.txt").read_text(), "2d\n")
         self.assertIn("using --full-every 48h, as recorded", self.rejection("--keep", "1d"))

@@ -282,6 +282,44 @@ replaces_needs_level_14(void **state)
     machine_close(machine);
 }
 
+static struct machine *
+open_with_periods(const char *longer, const char *shorter)
+{
+    char source[512];
+    (void)snprintf(source, sizeof source,
+                   "machine: m\nversion: 1\nkeep: %s\nforget: %s\ninitial: A\n"
+                   "attributes: {due: {type: timestamp, personal: true}, "
+                   "plan: {type: enum, values: [1w, 2w]}}\n"
+                   "states: {A: {timeouts: [{after: %s, event: end}, {at: due - %s, event: end}]}, "
+                   "B: {final: true}}\n"
+                   "events: {end: {from: A, to: B}, skip: {from: A, to: B, when: plan = 1w}}\n",
+                   longer, shorter, longer, shorter);
+    return open_text(longer, source);
+}
+
+static void
+weeks_compile_to_the_bytes_of_days(void **state)
+{
+    struct machine *weeks = open_with_periods("521w", "1w");
+    struct machine *days = open_with_periods("3647d", "7d");
+    int64_t us;
+    (void)state;
+    assert_true(bytes_equal(machine_compiled(weeks), machine_compiled(days)));
+    assert_true(machine_read_keep(bytes_text("5214w"), &us));
+    assert_int_equal(us, INT64_C(36498) * 86400 * 1000 * 1000);
+    assert_false(machine_read_keep(bytes_text("5215w"), &us));
+
+    struct buf altered = {0}; /* 0.9.0 cannot open stored weeks, so no member may. */
+    buf_append(&altered, machine_compiled(days).data, machine_compiled(days).size);
+    uint8_t *forget = altered.data + altered.size - 3; /* Only the end tag follows it. */
+    assert_memory_equal(forget, "7d", 2);
+    forget[1] = 'w';
+    assert_null(machine_open(buf_bytes(&altered)));
+    buf_free(&altered);
+    machine_close(weeks);
+    machine_close(days);
+}
+
 static void
 reads_the_retention_period(void **state)
 {
@@ -659,6 +697,7 @@ main(void)
         cmocka_unit_test(different_content_gives_different_checksum),
         cmocka_unit_test(a_list_of_resources_needs_level_5),
         cmocka_unit_test(replaces_needs_level_14),
+        cmocka_unit_test(weeks_compile_to_the_bytes_of_days),
         cmocka_unit_test(reads_the_retention_period),
         cmocka_unit_test(opens_what_was_compiled),
         cmocka_unit_test(examples_of_the_manual_compile),

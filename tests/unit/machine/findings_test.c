@@ -69,7 +69,7 @@ reports_every_mistake_once(void **state)
                     "6:21 unknown key `requird`: did you mean `required`?\n"
                     "7:3 YAML may not read `on` as a string: put quotes around it\n"
                     "9:30 `after` must be a duration from 1ms to 3650d, such as 90m: a whole "
-                    "number without leading zeros, and ms, s, m, h or d\n"
+                    "number without leading zeros, and ms, s, m, h, d or w\n"
                     "9:44 unknown event `expir`: did you mean `expire`?\n"
                     "11:20 `final` must be true or false, without quotes\n"
                     "13:28 unknown state `PAYD`: did you mean `PAID`?\n"

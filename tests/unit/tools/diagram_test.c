@@ -95,6 +95,9 @@ imports_state_diagrams(void **state)
          "  D: {final: true}\nevents:\n  expire: {from: A, to: B}\n"
          "  c: {from: B, to: C} # The diagram names no event.\n"
          "  lose: {from: C, to: D} # without news\n"},
+        {"weeks", "stateDiagram\n [*] --> A\n A --> B: expire after 2 weeks\n B --> [*]\n",
+         "machine: m\nversion: 1\ninitial: A\nstates:\n  A: {timeout: {after: 2w, event: expire}}\n"
+         "  B: {final: true}\nevents:\n  expire: {from: A, to: B}\n"},
         {"a choice",
          "stateDiagram\n state check <<choice>>\n [*] --> New\n New --> check: pay\n"
          " check --> Paid: ok\n check --> New: declined\n Paid --> [*]\n",

@@ -47,6 +47,9 @@ durations_have_a_valid_unit(void **state)
             fail_msg("'%s'", table[i].text);
         }
     }
+    uint64_t ms = 0;
+    assert_true(duration_to_ms("2w", UINT64_MAX, &ms));
+    assert_int_equal(ms, 14 * 86400000);
 }
 
 static void

@@ -114,7 +114,8 @@ read_amount(struct bytes text, size_t *at, uint64_t *number_out)
         SECOND = 1000,
         MINUTE = 60 * SECOND,
         HOUR = 60 * MINUTE,
-        DAY = 24 * HOUR
+        DAY = 24 * HOUR,
+        WEEK = 7 * DAY
     };
     static const struct unit units[] = {
         {"milliseconds", "ms", 1}, {"ms", "ms", 1},          {"seconds", "s", SECOND},
@@ -123,6 +124,7 @@ read_amount(struct bytes text, size_t *at, uint64_t *number_out)
         {"mins", "m", MINUTE},     {"min", "m", MINUTE},     {"m", "m", MINUTE},
         {"hours", "h", HOUR},      {"hour", "h", HOUR},      {"h", "h", HOUR},
         {"days", "d", DAY},        {"day", "d", DAY},        {"d", "d", DAY},
+        {"weeks", "w", WEEK},      {"week", "w", WEEK},      {"w", "w", WEEK},
     };
     size_t first = skip_any(text, *at, " "), word = skip_any(text, first, "0123456789");
     if (word == first || word - first > DIGITS_MAX) {

@@ -163,9 +163,9 @@ class Lists(LayoutTest):
         for order, since in ("early", february - 1), ("exact", february):
             self.ask("POST", "/orders", {"id": order, "machine": "month", "since": since})
         self.open("#month", "2 loaded")
-        self.browser.run(f"Date.now = () => {february // 1000} + 3600000")
+        self.browser.run(f"Date.now = () => {february // 1000} + 7 * 86400000")
         for time, order in (("/2020-02-01T00:00:00Z", "early"), ("2020-02-01T00:00:00Z/", "exact"),
-                            ("older-1h", "early"), ("1h", "exact")):
+                            ("older-168h", "early"), ("1w", "exact")):
             self.browser.run(f"location.hash = 'month?time={time}'")
             eventually(lambda order=order: self.texts("#rows a") == [order], what=time)
             self.see("1 found", "#total")

@@ -15,8 +15,8 @@ export const INDEX_INCOMPLETE = 'The index is still being built, so orders may b
  * result, an empty string means no bound. Both parameters are exclusive, so the lower one is a microsecond early:
  * adjacent periods then contain each order exactly once. */
 export function timeRange(time) {
-  const [, older, amount, unit] = /^(older-)?(\d+)([mhd])$/.exec(time || '') || [];
-  const bound = (Date.now() - amount * { m: 60000, h: 3600000, d: 86400000 }[unit]) * 1000;
+  const [, older, amount, unit] = /^(older-)?(\d+)([mhdw])$/.exec(time || '') || [];
+  const bound = (Date.now() - amount * { m: 60000, h: 3600000, d: 86400000, w: 604800000 }[unit]) * 1000;
   if (amount) return older ? ['', bound] : [bound - 1, ''];
   const [from, before] = (time || '/').split('/');
   return [Date.parse(from) > 0 ? BigInt(Date.parse(from)) * 1000n - 1n : from, before];

@@ -140,6 +140,16 @@ class Stock(harness.Test):
         trays = self.capacities("tray")
         self.assertEqual((trays["t-4"], trays["t-5"], trays["*"]), (4, 5, 9))
 
+    def test_only_a_file_sets_a_name_that_looks_like_a_pattern(self):
+        for name in "car@*", "*@2027-03-01":
+            _, err = self.ctl("resource", "put", f"stock/{name}", "3", status=2)
+            self.assertIn("default of the whole kind with 'stock/*'", err)
+            self.assertNotIn(name, self.capacities("stock"))
+        self.ctl("resource", "put", "stock/M8*40", "3")
+        self.put(0, "name,capacity\ncar@*,4\n", "--kind", "stock")
+        stock = self.capacities("stock")
+        self.assertEqual((stock["M8*40"], stock["car@*"]), (3, 4))
+
     def test_thousands_need_the_decimal_mark(self):
         table = "name;capacity\nnail;1.000\n"
         sums, err = self.put(1, table, "--kind", "stock")

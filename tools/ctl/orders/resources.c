@@ -72,12 +72,29 @@ make_read_request(const struct ctl *ctl, const char *method, const char *kind)
     return request;
 }
 
+/* Rejects a name such as `car@*`, which looks like a pattern. A `*` inside a name is accepted,
+ * because SKUs such as `M8*40` have one. */
+static bool
+check_not_pattern(const struct resource *resource)
+{
+    const size_t size = strlen(resource->name);
+    if (size == 1 || (resource->name[0] != '*' && resource->name[size - 1] != '*')) {
+        return true;
+    }
+    fprintf(stderr,
+            "quorderctl: '%s' looks like a pattern, but resource names have none. Set the default "
+            "of the whole kind with '%s/*', or list the names in a file: resource put FILE. A "
+            "file can also set this literal name.\n",
+            resource->name, resource->kind);
+    return false;
+}
+
 static int
 put_resource(struct ctl *ctl)
 {
     struct resource resource;
     uint64_t capacity = 0;
-    if (!read_resource(ctl->arguments[0], &resource) ||
+    if (!read_resource(ctl->arguments[0], &resource) || !check_not_pattern(&resource) ||
         !parse_natural("CAPACITY", ctl->arguments[1], 0, QO_COUNT_MAX, &capacity)) {
         return EXIT_USAGE;
     }

@@ -50,7 +50,8 @@ target_link_libraries(qo_server_small PUBLIC
 add_library(qo_simulation OBJECT
     clients.c commands.c events.c fatal.c ground.c main.c member.c member_install.c run.c server.c
     story.c stream.c
-    checks/acks.c checks/elections.c checks/model.c checks/roles.c checks/truth.c
+    checks/acks.c checks/elections.c checks/lines.c checks/model.c checks/model_source.c
+    checks/roles.c checks/truth.c
     distance/distance.c
     faults/changes.c faults/cuts.c faults/network.c faults/scenes.c faults/upgrade.c faults/weather.c
     faults/jumps.c faults/wrong.c

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "checks/lines.h"
 #include "common/arena.h"
 #include "common/assert.h"
 #include "common/attributes.h"
@@ -52,12 +53,18 @@ attributes_of(const struct wish *wish, struct buf *out)
         text[0] = (char)(0xa0 | size);
         attributes_append(&builder, bytes_text("key"), VALUE_TEXT, bytes_make(text, size + 1));
     }
+    if (wish->note != 0 && model_has_lines()) {
+        lines_append(&builder, wish->note);
+    }
     if (wish->note != 0) {
         uint8_t note = (uint8_t)wish->note;
         attributes_append(&builder, bytes_text("note"), VALUE_INTEGER, bytes_make(&note, 1));
     }
     if (wish->create && model_goods(wish->key) > 0 && wish->key % 8 == 1) {
         attributes_append(&builder, bytes_text("prices"), VALUE_MAP, large_prices());
+    }
+    if (wish->create && model_has_lines()) {
+        lines_append_rates(&builder);
     }
     (void)attributes_built(&builder);
 }

@@ -345,7 +345,7 @@ run_seed(uint64_t seed, const struct run_options *given)
         members->count, members->first_count, members->voters_count, climate.clients_count,
         (unsigned long long)members->log_bytes_max, members->queue_max, climate.kinds,
         (long long)climate.faults_us / 1000000);
-    if (model_needs_level_7(seed)) {
+    if (model_needs_level_14(seed)) {
         members->segment_bytes *= 8; /* So that a full entry of large orders fits. */
     }
     members_create(members);
@@ -363,7 +363,7 @@ run_seed(uint64_t seed, const struct run_options *given)
     }
     weather_start(&climate);
     model_start(seed);
-    if (model_needs_level_7(seed)) {
+    if (model_needs_level_14(seed)) {
         clients_upgrade_first();
     }
     if (model_forgets(seed)) {

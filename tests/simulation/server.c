@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "apply/apply.h"
+#include "checks/lines.h"
 #include "checks/truth.h"
 #include "clients.h"
 #include "commands.h"
@@ -367,6 +368,9 @@ look_at_order(struct server *server, struct store_view *view, uint32_t order)
         read.state = machine_state_name(definition->machine, record.state);
         if (attributes_find(record.attributes, bytes_text("note"), &note)) {
             read.note = note.value.data[0];
+        }
+        if (model_has_lines() && server->id != wrong_member()) {
+            lines_check(server->id, view, definition, order, record.attributes);
         }
         EXPECT(!chance_permille(20) || is_half_erased(view, bytes_text(id)) ||
                    feed_verify_order(view, bytes_text(id), why),

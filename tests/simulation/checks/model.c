@@ -16,56 +16,11 @@
 #include "store/forget.h"
 #include "story.h"
 
-#define SOURCE(note, keep)                                                                         \
-    "machine: shop\n"                                                                              \
-    "version: 1\n" keep "initial: NEW\n"                                                           \
-    "attributes:\n"                                                                                \
-    "  key: {type: string, required: true, immutable: true, unique: true}\n"                       \
-    "  note: {type: integer" note "}\n"                                                            \
-    "states:\n"                                                                                    \
-    "  NEW: {timeout: {after: 4s, event: expire}}\n"                                               \
-    "  PAID: {}\n"                                                                                 \
-    "  DONE: {final: true}\n"                                                                      \
-    "  EXPIRED: {final: true}\n"                                                                   \
-    "events:\n"                                                                                    \
-    "  pay: {from: NEW, to: PAID, accepts: [note]}\n"                                              \
-    "  touch: {from: [NEW, PAID], accepts: [note]}\n"                                              \
-    "  renew: {from: NEW, restart: true}\n"                                                        \
-    "  reopen: {from: PAID, to: NEW}\n"                                                            \
-    "  finish: {from: PAID, to: DONE}\n"                                                           \
-    "  expire: {from: NEW, to: EXPIRED}\n"
-
-static const char source_of_level_7[] =
-    "machine: shop\n"
-    "version: 1\n"
-    "forget: 2s\n"
-    "initial: NEW\n"
-    "attributes:\n"
-    "  key: {type: string, required: true, immutable: true, unique: true, indexed: loose}\n"
-    "  note: {type: integer, indexed: true, personal: true}\n"
-    "  keys: {type: list, indexed: true}\n"
-    "  cents: {type: integer}\n"
-    "  goods: {type: counts}\n"
-    "  prices: {type: amounts}\n"
-    "resources: {stock: goods}\n"
-    "states:\n"
-    "  NEW: {timeouts: [{after: 4s, event: expire}, {after: 2s, event: touch}], holds: [stock]}\n"
-    "  PAID: {holds: [stock]}\n"
-    "  DONE: {final: true}\n"
-    "  EXPIRED: {final: true}\n"
-    "events:\n"
-    "  create: {supplies: {stock: goods}}\n"
-    "  pay: {from: NEW, to: PAID, accepts: [note], set: {keys: keys + key + id}}\n"
-    "  touch: {from: [NEW, PAID], accepts: [note], set: {cents: size(keys) * 950 / 3}}\n"
-    "  renew: {from: NEW, restart: true, sets: {stock: goods}}\n"
-    "  reopen: {from: PAID, to: NEW, set: {keys: keys - key - id}, removes: {stock: goods}}\n"
-    "  finish: {from: PAID, to: DONE, spends: [stock]}\n"
-    "  expire: {from: NEW, to: EXPIRED, supplies: {stock: goods}}\n";
 enum { REMINDER_US = 2000000, FORGET_US = 2000000, KEEP_US = 3000000 };
-static bool uses_level_7; /* The run has this definition. */
+static bool uses_level_14; /* The run has this definition. */
 
 bool
-model_needs_level_7(uint64_t seed)
+model_needs_level_14(uint64_t seed)
 {
     return seed % 16 == 13;
 }
@@ -73,25 +28,19 @@ model_needs_level_7(uint64_t seed)
 void
 model_start(uint64_t seed)
 {
-    uses_level_7 = model_needs_level_7(seed);
+    uses_level_14 = model_needs_level_14(seed);
+}
+
+bool
+model_has_lines(void)
+{
+    return uses_level_14;
 }
 
 uint32_t
 model_goods(uint32_t key)
 {
-    return uses_level_7 ? 1 + key % 3 : 0;
-}
-
-const char *
-model_source(uint64_t seed)
-{
-    static const char *const sources[] = {
-        SOURCE(", indexed: true", ""),
-        SOURCE(", indexed: true, personal: true", ""),
-        SOURCE(", indexed: true", "keep: 3s\n"),
-        SOURCE("", ""),
-    };
-    return model_needs_level_7(seed) ? source_of_level_7 : sources[seed % 4];
+    return uses_level_14 ? 1 + key % 3 : 0;
 }
 
 bool
@@ -336,7 +285,7 @@ move(uint32_t number, enum model_event_kind event, enum model_state to, uint32_t
         order->entered_seq = order->seq;
     }
     if (enters || event == EVENT_RENEW) {
-        bool reminds = uses_level_7 && to == STATE_NEW;
+        bool reminds = uses_level_14 && to == STATE_NEW;
         order->expires_at = reminds ? now + model_timeout_us : 0;
         order->deadline = reminds           ? now + REMINDER_US
                           : to == STATE_NEW ? now + model_timeout_us
@@ -732,8 +681,12 @@ remember_versions(size_t events_before)
 {
     for (size_t at = events_before; at < events_count; at++) {
         const struct model_event *event = &events[at];
+        const bool reprices = event->event == EVENT_CREATE || event->event == EVENT_PAY ||
+                              event->event == EVENT_FORGET;
+        const uint32_t priced_note =
+            reprices ? event->note : model_order_at(event->order, index_now)->priced_note;
         add_version(event->order, (struct model_version){index_now, event->version, at + 1,
-                                                         event->to, event->note});
+                                                         event->to, event->note, priced_note});
     }
 }
 
@@ -893,7 +846,7 @@ model_overdue(int64_t time)
     for (uint32_t i = 0; i < MODEL_ORDERS; i++) {
         count += orders[i].exists && orders[i].deadline != 0 && orders[i].deadline <= time;
         count += orders[i].waits && !live(&orders[i]) && level >= LEVEL_5;
-        count += uses_level_7 && awaits_forgetting(&orders[i]) &&
+        count += uses_level_14 && awaits_forgetting(&orders[i]) &&
                  events[orders[i].entered_seq - 1].at + FORGET_US <= time;
     }
     return count;

@@ -41,10 +41,12 @@ enum model_event_kind {
  * orders are removed after three seconds. */
 const char *model_source(uint64_t seed);
 bool model_forgets(uint64_t seed);
-/* Returns true for one in four of the runs that forget. Their definition needs level 7: it has
- * `forget`, a loose index, an indexed list, arithmetic, a reminder under `timeouts`, and an article
- * that orders hold, spend, supply, remove and set. */
-bool model_needs_level_7(uint64_t seed);
+/* Returns true for one in four of the runs that forget. Their definition needs level 14: it has
+ * `forget`, a loose index, an indexed list, arithmetic, a reminder under `timeouts`, an article
+ * that orders hold, spend, supply, remove and set, and the attributes of checks/lines.h. */
+bool model_needs_level_14(uint64_t seed);
+/* Returns whether this run has that definition. */
+bool model_has_lines(void);
 /* Returns the units of that article in an order with this key, or 0 if the run has no article. */
 uint32_t model_goods(uint32_t key);
 /* Prepares the model for the definition of this run. */
@@ -68,6 +70,8 @@ struct model_version {
     uint64_t version, seq; /* Both are 0 if the order was removed. */
     enum model_state state;
     uint32_t note; /* The value of the order's attribute `note`. */
+    /* The note when the order was created or last paid, or 0 after its erasure. */
+    uint32_t priced_note;
 };
 
 struct model_levels {

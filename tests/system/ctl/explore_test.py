@@ -263,6 +263,21 @@ class Explore(unittest.TestCase):
                            "never o where paid = 1930 + 1920", "explore"], source, reason="never")
         self.assertEqual(flow[1], "o back {x: {tea: 1}} -> A")
 
+    def test_rounding_per_line(self):
+        """Only the full weight of both lines costs more than the rounded total: 498 + 449 > 946."""
+        per_line = "sum((goods * prices + 500) / 1000)"
+        source = machine("A: {}", f"create: {{accepts: [goods, prices], set: {{held: {per_line}}}}}, "
+                         "end: {from: A, to: Z, requires: [picked], when: picked <= goods, "
+                         "set: {lines: (picked * prices + 500) / 1000}}",
+                         "goods: {type: counts, indexed: true}, picked: {type: counts}, "
+                         "prices: {type: amounts}, lines: {type: amounts}, held: {type: integer}")
+        lines = ["o create m {goods: {brie: 150, ham: 250}, prices: {brie: 2990, ham: 1990}} -> A",
+                 "never o where sum(lines) > held", "explore"]
+        self.assertTrue(self.passes(lines, source)[1])
+        flow = self.fails(lines, source.replace(per_line, "(sum(goods * prices) + 500) / 1000"),
+                          reason="never", then=["o = Z {held: 946, lines: {brie: 449, ham: 498}}"])
+        self.assertEqual(flow[1:], ["o end {picked: {brie: 150, ham: 250}} -> Z"])
+
     def test_negative_numbers(self):
         source = machine("A: {}", "end: {from: A, to: Z, requires: [x], set: {sum: price + x}}",
                          "x: {type: integer}, sum: {type: integer}, price: {type: integer}")

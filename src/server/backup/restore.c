@@ -609,6 +609,10 @@ exit_for_damage(void)
     } else {
         (void)fprintf(stderr, "Restore an earlier, intact full backup instead.\n");
     }
+    /* The store is still open. Under another name, its background threads can add no files. */
+    char hidden[sizeof restore->store + sizeof ".failed"];
+    (void)snprintf(hidden, sizeof hidden, "%s.failed", restore->store);
+    (void)rename(restore->store, hidden);
     consensus_cancel_restore(restore->options->directory);
     restore->options->before_exit();
     _exit(FATAL_DIRECTORY);

@@ -51,12 +51,10 @@ digest_file_append(const struct segment *segment, const struct digest_record *re
 static bool
 decode_record(const uint8_t bytes[RECORD_SIZE], struct digest_record *record_out)
 {
-    struct cursor cursor = cursor_of(bytes_make(bytes, RECORD_SIZE));
-    record_out->index = cursor_le64(&cursor);
-    record_out->seq = cursor_le64(&cursor);
-    memcpy(&record_out->digest, cursor_bytes(&cursor, sizeof record_out->digest).data,
-           sizeof record_out->digest);
-    return cursor_le32(&cursor) == hash_crc32c(bytes_make(bytes, CHECKED_SIZE));
+    record_out->index = get_le64(bytes);
+    record_out->seq = get_le64(bytes + sizeof(uint64_t));
+    memcpy(&record_out->digest, bytes + 2 * sizeof(uint64_t), sizeof record_out->digest);
+    return get_le32(bytes + CHECKED_SIZE) == hash_crc32c(bytes_make(bytes, CHECKED_SIZE));
 }
 
 void

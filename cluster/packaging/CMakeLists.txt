@@ -123,8 +123,7 @@ set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS_POLICY ">=")
 set(CPACK_DEBIAN_QUORDER_PACKAGE_NAME quorder)
 set(CPACK_DEBIAN_QUORDER_PACKAGE_SECTION database)
 # quorder-gate verifies the receivers of webhooks with ca-certificates.
-set(CPACK_DEBIAN_QUORDER_PACKAGE_DEPENDS "adduser, ca-certificates")
-set(CPACK_DEBIAN_QUORDER_PACKAGE_RECOMMENDS "tzdata") # For `quorderctl order import --time-zone`.
+set(CPACK_DEBIAN_QUORDER_PACKAGE_DEPENDS "adduser, ca-certificates, tzdata")
 set(CPACK_DEBIAN_QUORDER_PACKAGE_SUGGESTS "rclone, jq, python3") # The runbooks use them.
 set(CPACK_DEBIAN_QUORDER_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_QUORDER_PACKAGE_CONTROL_EXTRA

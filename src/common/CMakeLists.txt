@@ -1,7 +1,7 @@
 qo_module(common
     SOURCES long_option.c arena.c assert.c attributes.c bytes.c clock.c dial.c directory.c entropy.c
         error.c file.c hash.c histogram.c host_port.c log.c moment.c nearest.c progress.c right.c ring.c source.c
-        clock_guard.c thread.c times.c
+        clock_guard.c thread.c times.c tzdata.c
     HEADERS
         include/common/long_option.h
         include/common/arena.h include/common/assert.h include/common/attributes.h
@@ -14,4 +14,5 @@ qo_module(common
         include/common/log.h include/common/moment.h include/common/progress.h
         include/common/nearest.h include/common/probing.h include/common/right.h include/common/ring.h
         include/common/source.h include/common/thread.h include/common/times.h include/common/utf8.h
+        include/common/tzdata.h
     LINKS PkgConfig::ISAL PkgConfig::CRYPTO PkgConfig::XXHASH m)

@@ -33,8 +33,9 @@ fill_derived(struct machine *machine)
     QO_ASSERT(edge == definition->edges_count);
     machine->first_edge[definition->states_count] = edge;
     machine->assured = assured_solve(definition);
-    struct sha256 sum = hash_sha256(bytes_make(machine->compiled + COMPILED_HEADER_SIZE,
-                                               machine->compiled_size - COMPILED_HEADER_SIZE));
+    const size_t end = machine->compiled_size - definition->zones_text.size;
+    struct sha256 sum = hash_sha256(
+        bytes_make(machine->compiled + COMPILED_HEADER_SIZE, end - COMPILED_HEADER_SIZE));
     hash_hex(bytes_make(sum.bytes, sizeof sum.bytes), machine->checksum);
 }
 

@@ -8,6 +8,7 @@
 #include "common/level.h"
 #include "common/right.h"
 #include "inside.h"
+#include "machine/zones.h"
 #include "periods.h"
 #include "scratch.h"
 
@@ -191,7 +192,7 @@ rehearsal_put_machine(struct rehearsal *rehearsal, struct bytes source,
                       struct machine_error *error_out)
 {
     struct buf compiled = {0};
-    bool well = machine_compile(source, &compiled, error_out) == QO_OK &&
+    bool well = zones_compile_local(source, &compiled, error_out) == QO_OK &&
                 rehearsal_put_compiled(rehearsal, buf_bytes(&compiled), source, error_out);
     buf_free(&compiled);
     return well;

@@ -7,6 +7,7 @@
 #include "common/arena.h"
 #include "common/attributes.h"
 #include "machine/machine.h"
+#include "machine/zones.h"
 
 struct bytes
 cycle_builtin(void)
@@ -99,7 +100,7 @@ cycle_make(struct cycle *cycle_out, struct bytes source)
     struct buf compiled = {0};
     struct machine_error error;
     *cycle_out = (struct cycle){.source = source};
-    if (machine_compile(source, &compiled, &error) != QO_OK) {
+    if (zones_compile_local(source, &compiled, &error) != QO_OK) {
         fprintf(stderr, "quorder-bench: invalid machine: line %u, column %u: %s\n", error.line,
                 error.column, error.why);
         buf_free(&compiled);

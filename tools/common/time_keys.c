@@ -80,6 +80,14 @@ static const struct time_key of_feed_page[] = {
     {"events", of_event},
     {NULL, NULL},
 };
+static const struct time_key part_zone_update[] = {
+    {"differs_at", NULL},
+    {NULL, NULL},
+};
+static const struct time_key of_plan[] = {
+    {"zone_updates", part_zone_update},
+    {NULL, NULL},
+};
 static const struct time_key part_version[] = {
     {"at", NULL},
     {NULL, NULL},
@@ -220,6 +228,8 @@ static const struct time_key types[] = {
     {"Refusal", of_refusal},
     {"Refusals", of_refusals},
     {"FeedPage", of_feed_page},
+    {"zone_update", part_zone_update},
+    {"Plan", of_plan},
     {"version", part_version},
     {"versions", part_versions},
     {"Machines", of_machines},

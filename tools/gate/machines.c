@@ -14,6 +14,7 @@
 #include "machine/match.h"
 #include "machine/outline.h"
 #include "machine/rules.h"
+#include "machine/zones.h"
 #include "tools/json.h"
 #include "tools/picture.h"
 #include "tools/results.h"
@@ -47,20 +48,6 @@ machines_free(struct machines *machines)
 }
 
 static struct machine *
-compile_and_open(const struct qo_machine *definition)
-{
-    struct buf compiled = {0};
-    struct machine_error error;
-    struct machine *machine = NULL;
-    if (machine_compile(bytes_make(definition->source, definition->source_size), &compiled,
-                        &error) == QO_OK) {
-        machine = machine_open(buf_bytes(&compiled));
-    }
-    buf_free(&compiled);
-    return machine;
-}
-
-static struct machine *
 find_cached(const struct machines *machines, const char *checksum)
 {
     for (uint32_t i = 0; i < machines->count; i++) {
@@ -80,7 +67,8 @@ machines_open(struct machines *machines, const struct qo_result *result)
     pthread_mutex_lock(&machines->mutex);
     struct machine *found = find_cached(machines, definition->checksum);
     if (found == NULL && machines->count < QO_DEFINITIONS_MAX) {
-        found = compile_and_open(definition);
+        found =
+            zones_open_stored(bytes_make(definition->source, definition->source_size), BYTES_NONE);
         if (found != NULL) {
             machines->items[machines->count++] = found;
         }

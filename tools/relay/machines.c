@@ -1,6 +1,8 @@
 /* See machines.h. Thread: the worker. */
 #include "machines.h"
 
+#include "machine/zones.h"
+
 static const struct machine *
 find_cached(const struct machines *machines, const char *name, uint64_t version)
 {
@@ -16,14 +18,8 @@ find_cached(const struct machines *machines, const char *name, uint64_t version)
 static const struct machine *
 add_compiled(struct machines *machines, const struct qo_machine *found)
 {
-    struct machine_error error;
-    struct buf compiled = {0};
-    struct machine *machine = NULL;
-    if (machine_compile(bytes_make(found->source, found->source_size), &compiled, &error) ==
-        QO_OK) {
-        machine = machine_open(buf_bytes(&compiled));
-    }
-    buf_free(&compiled);
+    struct machine *machine =
+        zones_open_stored(bytes_make(found->source, found->source_size), BYTES_NONE);
     if (machine != NULL) {
         machines->items =
             mem_realloc(machines->items, (machines->count + 1) * sizeof *machines->items);

@@ -318,6 +318,8 @@ type Machine struct {
 	Source string `json:"source,omitempty"`
 	// Only from `machine.get`. The names of its events, sorted.
 	Events []string `json:"events,omitempty"`
+	// Only from `machine.get`. With calendars: the stored rules of their time zones, a line for each.
+	Zones string `json:"zones,omitempty"`
 	// Only from `machine.put`. False if there was nothing to change.
 	Changed bool `json:"changed,omitempty"`
 	// Only from `machine.put`. Valid parts of the definition that may be mistakes.

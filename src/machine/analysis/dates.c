@@ -43,7 +43,8 @@ combine_slopes(enum expression_operation operation, int32_t a, int32_t b)
     case CATEGORY_MEMBERSHIP:
         return (struct slope){0, has_time ? compares : NULL};
     case CATEGORY_CALENDAR:
-        return (struct slope){1, "adds calendar months"};
+        return (struct slope){1, expression_has_calendar(operation) ? "uses a calendar"
+                                                                    : "adds calendar months"};
     case CATEGORY_OPERAND:
     case CATEGORY_TOTAL:
     case CATEGORY_LOGIC:

@@ -89,6 +89,10 @@ combine_ranges(enum expression_operation operation, struct range a, struct range
     case EXPRESSION_MIN:
     case EXPRESSION_MAX:
     case EXPRESSION_ADD_MONTHS:
+    case EXPRESSION_ADD_DAYS:
+    case EXPRESSION_ADD_LOCAL_MONTHS:
+    case EXPRESSION_AT_TIME:
+    case EXPRESSION_ADD_OPEN_DAYS:
     case EXPRESSION_IN:
     case EXPRESSION_ONE_OF:
     case EXPRESSION_NIL:
@@ -122,7 +126,7 @@ range_of_code(const struct future *future, const struct range *ranges, struct by
         depth -= operands;
         begins[depth] = operands == 0 ? at : begins[depth];
         struct range *top = &stack[depth];
-        if (operands > 0 && (top->varies || top[operands - 1].varies)) {
+        if (operands > 0 && (top->varies || top[operands / 2].varies || top[operands - 1].varies)) {
             *top = combine_ranges(operation, *top, top[operands - 1]);
         } else if (operation == EXPRESSION_ATTRIBUTE) {
             *top = ranges[code.data[at + 1]];

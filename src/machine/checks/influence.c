@@ -71,6 +71,10 @@ combine_caps(enum expression_operation operation, struct attribute_set a, struct
         return set_union(a, b);
     case EXPRESSION_NOT:
     case EXPRESSION_UNEQUAL:
+    case EXPRESSION_ADD_DAYS:
+    case EXPRESSION_ADD_LOCAL_MONTHS:
+    case EXPRESSION_AT_TIME:
+    case EXPRESSION_ADD_OPEN_DAYS:
     case EXPRESSION_IN:
     case EXPRESSION_NIL:
     case EXPRESSION_FALSE:

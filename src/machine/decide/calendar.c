@@ -1,12 +1,9 @@
 /*
  * See calendar.h. Thread: any; pure.
  *
- * Days are counted from 1 January 1970. Months are counted from March of the year 0, so that a leap
- * day is the last day of its year.
+ * Months are counted from March of the year 0, so that a leap day is the last day of its year.
  */
 #include "calendar.h"
-
-#define DAY_US (INT64_C(86400) * 1000 * 1000)
 
 enum {
     DAYS_BEFORE_1970 = 719468, /* Since the start of month 0. */
@@ -14,13 +11,6 @@ enum {
     CYCLE_DAYS = 146097,
     MONTHS_MAX = 600000 * 12, /* 64 bits of microseconds span fewer months. */
 };
-
-/* Rounds down, whereas `/` rounds towards zero. `divisor` must be positive. */
-static int64_t
-divide_down(int64_t dividend, int64_t divisor)
-{
-    return dividend / divisor - (dividend % divisor < 0);
-}
 
 static int64_t
 first_day_of_month(int64_t month)
@@ -42,6 +32,18 @@ month_of_day(int64_t day)
         return month - 1;
     }
     return day < first_day_of_month(month + 1) ? month : month + 1;
+}
+
+int64_t
+calendar_year(int64_t day)
+{
+    return divide_down(month_of_day(day) + 2, 12);
+}
+
+int64_t
+calendar_first_day(int64_t year, int32_t month)
+{
+    return first_day_of_month(year * 12 + month - 3);
 }
 
 bool

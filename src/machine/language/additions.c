@@ -16,6 +16,7 @@ enum addition {
     ADDITION_MIGRATE = 7,
     ADDITION_RENAMED_VALUES = 8,
     ADDITION_REPLACES = 9,
+    ADDITION_CALENDARS = 10,
 };
 
 /* Returns the attributes that are personal, have a loose index, or are money. */
@@ -158,6 +159,22 @@ put_renamed_values(struct buf *out, const struct definition *definition)
     }
 }
 
+static void
+put_calendars(struct buf *out, const struct definition *definition)
+{
+    if (definition->calendars_count > 0) {
+        buf_put_u8(out, ADDITION_CALENDARS);
+        buf_put_le16(out, definition->calendars_count);
+    }
+    for (uint16_t i = 0; i < definition->calendars_count; i++) {
+        const struct definition_calendar *calendar = &definition->calendars[i];
+        buf_put_bytes8(out, calendar->name);
+        buf_put_bytes8(out, calendar->zone);
+        buf_put_u8(out, calendar->closed_weekdays);
+        buf_put_bytes16(out, calendar->holidays);
+    }
+}
+
 void
 definition_put_additions(struct buf *out, const struct definition *definition)
 {
@@ -173,6 +190,7 @@ definition_put_additions(struct buf *out, const struct definition *definition)
         buf_put_u8(out, ADDITION_REPLACES);
         buf_put_le32(out, definition_replaces(definition));
     }
+    put_calendars(out, definition);
     buf_put_u8(out, ADDITION_END);
 }
 
@@ -297,6 +315,38 @@ get_replaces(struct cursor *cursor, struct definition *definition)
 }
 
 static bool
+get_calendar(struct cursor *cursor, struct bytes last, struct definition_calendar *calendar)
+{
+    bool valid = decode_name(cursor, last, &calendar->name);
+    calendar->zone = cursor_bytes8(cursor);
+    calendar->closed_weekdays = cursor_u8(cursor);
+    calendar->holidays = cursor_bytes16(cursor);
+    for (uint32_t i = 1; valid && i < definition_holidays_count(calendar); i++) {
+        valid = definition_holiday(calendar, i - 1) < definition_holiday(calendar, i);
+    }
+    return valid && !cursor->failed && definition_zone_valid(calendar->zone) &&
+           calendar->closed_weekdays < CALENDAR_ALL_WEEKDAYS &&
+           calendar->holidays.size % sizeof(uint32_t) == 0 &&
+           definition_holidays_count(calendar) <= QO_CLOSED_DAYS_MAX;
+}
+
+static bool
+get_calendars(struct cursor *cursor, struct definition *definition)
+{
+    const uint16_t count = cursor_le16(cursor);
+    if (count == 0 || count > QO_CALENDARS_MAX) {
+        return false;
+    }
+    struct definition_calendar *all = definition->calendars = mem_zalloc(count * sizeof *all);
+    definition->calendars_count = count;
+    bool valid = true;
+    for (uint16_t i = 0; valid && i < count; i++) {
+        valid = get_calendar(cursor, i == 0 ? BYTES_NONE : all[i - 1].name, &all[i]);
+    }
+    return valid;
+}
+
+static bool
 get_addition(struct cursor *cursor, uint8_t tag, struct definition *definition)
 {
     switch (tag) {
@@ -314,6 +364,8 @@ get_addition(struct cursor *cursor, uint8_t tag, struct definition *definition)
         return get_renamed_values(cursor, definition);
     case ADDITION_REPLACES:
         return get_replaces(cursor, definition);
+    case ADDITION_CALENDARS:
+        return get_calendars(cursor, definition);
     case ADDITION_OWNERS:
         return get_owners(cursor, definition);
     case ADDITION_MONEY:

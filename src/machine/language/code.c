@@ -258,6 +258,11 @@ type_of_result(const struct definition *definition, const struct operation *oper
         before->integer == 0) {
         return CODE_WRONG;
     }
+    if (expression_has_calendar(operation->operation)) {
+        return operands[2] == CODE_TEXT
+                   ? code_type_after(operation->operation, operands[0], operands[1])
+                   : CODE_WRONG;
+    }
     return code_type_after(operation->operation, operands[0],
                            operation->operation == EXPRESSION_ONE_OF
                                ? type_of_constants(definition, operation->text)

@@ -10,6 +10,7 @@
  *   *                   two integers, or counts and amounts in either sequence
  *   /, min, max         two integers; the divisor is not the constant 0
  *   add_months          two integers; only the compiler tells the time from the months
+ *   add_days and others two integers and a string; only the compiler checks that it is a calendar
  *   = !=                two numbers (integer or binary64), strings, booleans, counts or amounts
  *   < >                 two numbers (integer or binary64)
  *   <= >=               two numbers, or two counts
@@ -51,7 +52,7 @@ enum code_type code_type_alone(enum expression_operation operation);
 bool code_is_test(enum expression_operation operation);
 
 /* Returns the result type of an operation on two operands. If the operation has only one, pass it
- * twice. For EXPRESSION_ONE_OF, `right` is the type of the constants. */
+ * twice, and omit a calendar. For EXPRESSION_ONE_OF, `right` is the type of the constants. */
 enum code_type code_type_after(enum expression_operation operation, enum code_type left,
                                enum code_type right);
 

@@ -438,8 +438,9 @@ definition_decode(struct bytes compiled, struct definition *definition)
     return (!rules || get_kinds(&cursor, definition)) && get_states(&cursor, definition) &&
            get_events(&cursor, definition) && get_rules(&cursor, definition) &&
            (!rules || get_creations(&cursor, definition)) && get_edges(&cursor, definition) &&
-           (!more || definition_get_additions(&cursor, definition)) && cursor_done(&cursor) &&
-           is_all_used(definition) && definition_uses_format_3(definition) == earlier &&
+           (!more || definition_get_additions(&cursor, definition)) &&
+           decode_zones(&cursor, definition) && cursor_done(&cursor) && is_all_used(definition) &&
+           definition_uses_format_3(definition) == earlier &&
            encode_format(definition) == compiled.data[0] &&
            rules == definition_uses_rules(definition, definition->rules, definition->rules_count);
 }

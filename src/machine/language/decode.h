@@ -1,5 +1,5 @@
 /*
- * decode: functions for reading a compiled definition, which decode.c, decode_rule.c and
+ * decode: functions for reading a compiled definition, which the decode*.c files and
  * additions.c share. They return false for bytes that the encoder never writes. This header also
  * declares the functions of encode.c that these files use. definition.h describes the format.
  *
@@ -39,5 +39,10 @@ bool decode_held_kinds(struct cursor *cursor, const struct definition *definitio
 
 bool decode_rule(struct cursor *cursor, struct definition *definition,
                  struct definition_rule *rule);
+
+/* Reads one line of the rules of zones. The caller frees `transitions`, also after a failure. */
+bool decode_zone(struct cursor *text, struct zone *zone_out);
+/* Reads the rules of all zones, if there are any. The calendars must have been read. */
+bool decode_zones(struct cursor *text, struct definition *definition);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "code.h"
 #include "common/assert.h"
+#include "decide/zone.h"
 
 bool
 definition_name_valid(struct bytes name)
@@ -238,8 +239,8 @@ definition_uses_format_9(const struct definition *definition)
 bool
 definition_uses_format_10(const struct definition *definition)
 {
-    bool uses =
-        definition_replaces(definition) != 0 || has_trait_anywhere(definition, CODE_COMPUTES_LINES);
+    bool uses = definition_replaces(definition) != 0 || definition->calendars_count > 0 ||
+                has_trait_anywhere(definition, CODE_COMPUTES_LINES);
     for (uint16_t i = 0; i < definition->attributes_count; i++) {
         const struct definition_attribute *attribute = &definition->attributes[i];
         uses = uses || (attribute->indexed &&
@@ -368,6 +369,29 @@ definition_compare_enums(struct definition *definition)
     }
 }
 
+bool
+definition_zone_valid(struct bytes name)
+{
+    bool valid = name.size <= QO_NAME_MAX, is_start = true, has_region = false;
+    for (size_t i = 0; valid && i < name.size; i++) {
+        const uint8_t c = name.data[i];
+        valid = is_start ? c >= 'A' && c <= 'Z'
+                         : c == '/' || c == '+' ||
+                               (c != '.' && c != ':' && definition_name_valid(bytes_make(&c, 1)));
+        is_start = c == '/';
+        has_region = has_region || is_start;
+    }
+    return valid && !is_start && (has_region || bytes_equal(name, bytes_text("UTC")));
+}
+
+const struct definition_calendar *
+definition_find_calendar(const struct definition *definition, struct bytes name)
+{
+    const int32_t found = definition_find(definition->calendars, definition->calendars_count,
+                                          sizeof *definition->calendars, name);
+    return found < 0 ? NULL : &definition->calendars[found];
+}
+
 void
 definition_free(struct definition *definition)
 {
@@ -383,6 +407,11 @@ definition_free(struct definition *definition)
     mem_free(definition->sets);
     mem_free(definition->effects);
     mem_free(definition->withs);
+    mem_free(definition->calendars);
+    for (uint16_t i = 0; i < definition->zones_count; i++) {
+        mem_free(definition->zones[i].transitions);
+    }
+    mem_free(definition->zones);
     if (definition->migration != NULL) {
         mem_free(definition->migration->states.items);
         mem_free(definition->migration->attributes.items);

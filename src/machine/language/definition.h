@@ -84,10 +84,12 @@
  * add_months(), also under `migrate`.
  *
  * Format 10 has the layout of format 9. A definition has format 10 if it has `replaces` under
- * `migrate`, indexes counts or amounts, or has other arithmetic on amounts than a product with
- * counts.
+ * `migrate` or calendars, indexes counts or amounts, or has other arithmetic on amounts than a
+ * product with counts. With calendars, the rules of their zones may follow (machine/zones.h).
  *
- *   addition  = … | 9:u8 version:le32
+ *   compiled  = … content zones?
+ *   addition  = … | 9:u8 version:le32 | 10:u8 count:le16 calendar*, sorted
+ *   calendar  = name:bytes8 zone:bytes8 closed_weekdays:u8 holidays:bytes16
  *
  * Thread: any. Memory: the definition owns its arrays; strings point into the source or the
  * compiled form.
@@ -336,6 +338,27 @@ struct definition_migration {
     uint32_t replaces; /* A version, or 0. See machine/replaces.h. */
 };
 
+enum { CALENDAR_ALL_WEEKDAYS = 0x7f };
+struct definition_calendar {
+    struct bytes name; /* The first field, as definition_find() requires. */
+    struct bytes zone;
+    uint8_t closed_weekdays;  /* One bit for each, from Sunday. */
+    struct bytes holidays;    /* Days since 1970, as le32, ascending. */
+    const struct zone *rules; /* NULL if the compiled form has no rules. */
+};
+
+static inline uint32_t
+definition_holidays_count(const struct definition_calendar *calendar)
+{
+    return (uint32_t)(calendar->holidays.size / sizeof(uint32_t));
+}
+
+static inline int64_t
+definition_holiday(const struct definition_calendar *calendar, uint32_t index)
+{
+    return get_le32(calendar->holidays.data + index * sizeof(uint32_t));
+}
+
 struct definition {
     struct bytes name, description;
     uint32_t version, line, column;
@@ -349,6 +372,10 @@ struct definition {
     struct definition_owner owners[MACHINE_OWNERS_MAX]; /* Sorted by role. */
     uint8_t owners_count;
     struct definition_migration *migration; /* NULL if `migrate` has no step. */
+    struct definition_calendar *calendars;
+    struct zone *zones; /* Decoded from `zones_text` (decide/zone.h). */
+    struct bytes zones_text;
+    uint16_t calendars_count, zones_count;
     /* The result of definition_uses_rules(). If set, decide_rules.c decides commands. */
     bool rules_used;
     uint16_t initial;
@@ -374,6 +401,15 @@ struct definition {
 
 /* Whether `name` has 1 to 64 characters of [A-Za-z0-9_.:-]. */
 bool definition_name_valid(struct bytes name);
+
+/* Whether `name` is `UTC`, or has the form of `Europe/Berlin`. As a path, it then stays in the zone
+ * directory, and names none of its other files, such as `localtime` or those with leap seconds
+ * under `right`. An abbreviation is invalid too, because `EST` has no summer time. */
+bool definition_zone_valid(struct bytes name);
+
+/* Returns NULL if there is no such calendar. */
+const struct definition_calendar *definition_find_calendar(const struct definition *definition,
+                                                           struct bytes name);
 
 /* Each of these functions appends to the table of the same name. */
 void definition_add_text(struct definition *definition, struct bytes text);

@@ -18,7 +18,7 @@
 #include "definition.h"
 #include "tree.h"
 
-/* A key of `attributes`, `states`, `events` or `resources`, and its value. */
+/* A key of a top-level map such as `states`, and its value. */
 struct draft_name {
     struct bytes name; /* The first field, as definition_find() requires. */
     const struct node *key, *value;
@@ -96,7 +96,7 @@ struct draft {
     struct machine_findings *findings;
     const struct machine_others *others; /* May be NULL. */
     struct definition definition;        /* draft_finish() fills its rules and edges. */
-    struct draft_names attributes, kinds, states, events;
+    struct draft_names attributes, kinds, states, events, calendars;
     const struct node *version;
     struct draft_name create; /* The event `create`, which is not in `events`. */
     struct draft_attribute *attribute_nodes;

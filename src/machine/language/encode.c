@@ -249,6 +249,7 @@ definition_encode(struct buf *out, const struct definition *definition)
         buf_put_u8(out, inner_format(definition));
     }
     encode_content(out, definition, more);
+    buf_append(out, definition->zones_text.data, definition->zones_text.size);
 }
 
 void

@@ -15,7 +15,8 @@
  *                 EXPRESSION_THERE, _MISSING     the index of the attribute, as u8
  *                 EXPRESSION_ONE_OF              bytes16: the code of one or more constants
  *
- * _IN is `x in list`. _ONE_OF is `x in [A, B]`, and its only operand is `x`.
+ * _IN is `x in list`. _ONE_OF is `x in [A, B]`, and its only operand is `x`. The third
+ * operand of an operation is the name of a calendar.
  *
  * _THERE and _MISSING are `x != nil` and `x = nil`. For all other operations, an absent integer is
  * 0, and an absent attribute of the type `counts` or `amounts` (a map from names to integers) is an
@@ -89,7 +90,11 @@ enum expression_category {
     X(EXPRESSION_ONE_OF,           29, 1, ARGUMENT_BYTES16,   CATEGORY_MEMBERSHIP, 5) \
     X(EXPRESSION_SUM,              30, 1, ARGUMENT_NONE,      CATEGORY_TOTAL,      5) \
     X(EXPRESSION_SIZE,             31, 1, ARGUMENT_NONE,      CATEGORY_TOTAL,      5) \
-    X(EXPRESSION_ADD_MONTHS,       32, 2, ARGUMENT_NONE,      CATEGORY_CALENDAR,   9)
+    X(EXPRESSION_ADD_MONTHS,       32, 2, ARGUMENT_NONE,      CATEGORY_CALENDAR,   9) \
+    X(EXPRESSION_ADD_DAYS,         33, 3, ARGUMENT_NONE,      CATEGORY_CALENDAR,  10) \
+    X(EXPRESSION_ADD_LOCAL_MONTHS, 34, 3, ARGUMENT_NONE,      CATEGORY_CALENDAR,  10) \
+    X(EXPRESSION_AT_TIME,          35, 3, ARGUMENT_NONE,      CATEGORY_CALENDAR,  10) \
+    X(EXPRESSION_ADD_OPEN_DAYS,    36, 3, ARGUMENT_NONE,      CATEGORY_CALENDAR,  10)
 /* clang-format on */
 
 enum expression_operation {
@@ -136,6 +141,12 @@ static inline enum expression_category
 expression_category(enum expression_operation operation)
 {
     return expression_properties(operation)->category;
+}
+
+static inline bool
+expression_has_calendar(enum expression_operation operation)
+{
+    return expression_operands(operation) == 3;
 }
 
 static inline bool

@@ -5,9 +5,9 @@
 
 #include "code.h"
 #include "common/nearest.h"
-#include "months.h"
 #include "read.h"
 #include "term.h"
+#include "time_calls.h"
 
 struct writer {
     struct draft *draft;
@@ -217,7 +217,11 @@ remedy_for_types(enum expression_operation operation, enum code_type left, enum 
         [EXPRESSION_IN] = "test a string against a list, or write constants, as in [DE, AT]",
         [EXPRESSION_SUM] = "use counts or amounts",
         [EXPRESSION_SIZE] = "use a list, counts or amounts",
-        [EXPRESSION_ADD_MONTHS] = "use a time and a whole number of months"};
+        [EXPRESSION_ADD_MONTHS] = "use a time and a whole number of months",
+        [EXPRESSION_ADD_DAYS] = "use a time and a whole number of days",
+        [EXPRESSION_ADD_LOCAL_MONTHS] = "use a time and a whole number of months",
+        [EXPRESSION_AT_TIME] = "use a time and a time of day, such as 20:00",
+        [EXPRESSION_ADD_OPEN_DAYS] = "use a time and a whole number of days"};
     bool is_sum = expression_category(operation) == CATEGORY_ADDITION;
     QO_PRE(operation < sizeof accepted / sizeof accepted[0]);
     switch (expression_category(operation)) {
@@ -348,6 +352,17 @@ write_one_of(struct writer *writer, const struct term *term)
     return CODE_BOOLEAN;
 }
 
+static void
+write_calendar(struct writer *writer, const struct term *call)
+{
+    struct term calendar;
+    if (time_call_find_calendar(writer->draft, call, &calendar)) {
+        (void)write_name(writer, &calendar, NULL);
+    } else {
+        writer->failed = true;
+    }
+}
+
 static enum code_type
 write_operation(struct writer *writer, const struct term *term)
 {
@@ -366,6 +381,9 @@ write_operation(struct writer *writer, const struct term *term)
     if (right != NULL) {
         right_type = write_term(writer, right, equality ? enum_of_term(writer->draft, left) : NULL);
     }
+    if (term->calendar != NULL) {
+        write_calendar(writer, term);
+    }
     buf_put_u8(&writer->code, (uint8_t)term->operation);
     if (left_type != CODE_WRONG && right_type != CODE_WRONG) {
         enum code_type type = code_type_after(term->operation, left_type, right_type);
@@ -373,8 +391,9 @@ write_operation(struct writer *writer, const struct term *term)
             warn_of_unit(writer, left, right);
             warn_of_unit(writer, right, left);
         }
-        if (type != CODE_WRONG && term->operation == EXPRESSION_ADD_MONTHS && !writer->failed) {
-            writer->failed = !months_check_call(writer->draft, term);
+        if (type != CODE_WRONG && expression_category(term->operation) == CATEGORY_CALENDAR &&
+            !writer->failed) {
+            writer->failed = !time_call_check(writer->draft, term);
         }
         if (type != CODE_WRONG) {
             return type;

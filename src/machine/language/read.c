@@ -16,12 +16,13 @@ enum {
     TOP_FORGET,
     TOP_OWNERS,
     TOP_MIGRATE,
+    TOP_CALENDARS,
     TOP_WORDS
 };
-static const struct vocabulary top_vocabulary = {"a definition",
-                                                 {"machine", "version", "description", "initial",
-                                                  "acyclic", "attributes", "resources", "states",
-                                                  "events", "keep", "forget", "owners", "migrate"}};
+static const struct vocabulary top_vocabulary = {
+    "a definition",
+    {"machine", "version", "description", "initial", "acyclic", "attributes", "resources", "states",
+     "events", "keep", "forget", "owners", "migrate", "calendars"}};
 
 uint32_t
 read_version_number(const struct node *value)
@@ -140,8 +141,8 @@ check_new_name(struct draft *draft, const struct draft_names *names, uint32_t co
     return true;
 }
 
-/* Reads the keys of `attributes`, `states` or `events`. Returns false if the value is not a map, or
- * has more than `max` keys. */
+/* Reads the keys of a map such as `states`. Returns false if the value is not a map, or has more
+ * than `max` keys. */
 static bool
 read_names(struct draft *draft, struct pair pair, const char *what, uint32_t max,
            struct draft_names *names)
@@ -213,6 +214,9 @@ read_all_names(struct draft *draft, const struct pair *pairs)
     known = read_names(draft, pairs[TOP_STATES], "a state", QO_STATES_MAX, &draft->states) && known;
     known =
         read_names(draft, pairs[TOP_EVENTS], "an event", QO_EVENTS_MAX, &draft->events) && known;
+    known = read_names(draft, pairs[TOP_CALENDARS], "a calendar", QO_CALENDARS_MAX,
+                       &draft->calendars) &&
+            known;
     if (!known) {
         return false;
     }
@@ -262,6 +266,7 @@ draft_read(struct draft *draft, const struct node *root)
     definition_compare_enums(&draft->definition);
     read_bounds(draft);
     read_currencies(draft);
+    read_calendars(draft);
     read_owners(draft, pairs[TOP_OWNERS]);
     read_resources(draft, pairs[TOP_RESOURCES]);
     for (uint16_t i = 0; i < draft->states.count; i++) {

@@ -1,6 +1,6 @@
 /*
  * read: the functions with which draft_read() reads the parts of a definition. There is one file
- * for each top-level map: `attributes`, `migrate`, `owners`, `resources`, `states` and `events`.
+ * for each top-level map, such as `attributes` or `states`.
  *
  * Every function adds an error for each wrong part, and then continues as if that part were missing
  * or correct.
@@ -67,6 +67,8 @@ void read_attribute(struct draft *draft, uint16_t attribute);
 void read_bounds(struct draft *draft);
 /* The same for `money`. */
 void read_currencies(struct draft *draft);
+
+void read_calendars(struct draft *draft);
 
 /* Returns 0 if the node is not a valid version of a machine. */
 uint32_t read_version_number(const struct node *value);

@@ -1,6 +1,7 @@
 /* See term.h. Thread: any. */
 #include "term.h"
 
+#include "common/moment.h"
 #include "common/source.h"
 #include "quantity.h"
 
@@ -257,6 +258,7 @@ static bool
 read_after_argument(struct parser *parser, const struct term *call, const char *sign,
                     const char *example)
 {
+    static const char *const counts[] = {"one value", "two values", "three values"};
     if (is_at(parser, sign)) {
         return next_lexeme(parser);
     }
@@ -264,11 +266,56 @@ read_after_argument(struct parser *parser, const struct term *call, const char *
         LEXEME_ERROR(parser, "`%s` is incomplete: write it like `%s`", QUOTE(call->text), example);
     } else {
         LEXEME_ERROR(parser, "unexpected `%s`: `%s` takes %s, as in `%s`", QUOTE(parser->lexeme),
-                     QUOTE(call->text),
-                     expression_operands(call->operation) == 1 ? "one value" : "two values",
-                     example);
+                     QUOTE(call->text), counts[expression_operands(call->operation) - 1], example);
     }
     return false;
+}
+
+/* Reads an argument of at_time(), which may be a time of day such as `20:00`. */
+static const struct term *
+read_time_of_day(struct parser *parser)
+{
+    const struct bytes word = parser->lexeme;
+    struct scan scan = {(const char *)word.data, (const char *)word.data + word.size};
+    int64_t hours = 0, minutes = 0;
+    if (parser->kind != LEXEME_WORD || !scan_number(&scan, 1, 2, &hours) ||
+        !scan_character(&scan, ':')) {
+        return read_expression(parser);
+    }
+    if (!scan_number(&scan, 2, 2, &minutes) || scan.at < scan.end || hours > 23 || minutes > 59) {
+        LEXEME_ERROR(parser, "invalid time of day `%s`: write one from 00:00 to 23:59",
+                     QUOTE(word));
+        return NULL;
+    }
+    struct term *term = make_term(parser, EXPRESSION_INTEGER);
+    term->integer = (hours * 60 + minutes) * 60 * 1000 * 1000;
+    term->is_time_of_day = true;
+    return next_lexeme(parser) ? term : NULL;
+}
+
+/* Reads the arguments of `call`, and the closing bracket. */
+static bool
+read_arguments(struct parser *parser, struct term *call, const char *example)
+{
+    call->left = read_expression(parser);
+    bool valid = call->left != NULL;
+    if (valid && expression_operands(call->operation) > 1) {
+        valid = read_after_argument(parser, call, ",", example);
+        call->right = !valid                                  ? NULL
+                      : call->operation == EXPRESSION_AT_TIME ? read_time_of_day(parser)
+                                                              : read_expression(parser);
+        valid = call->right != NULL;
+    }
+    if (valid && call->operation == EXPRESSION_ADD_MONTHS && is_at(parser, ",")) {
+        call->operation = EXPRESSION_ADD_LOCAL_MONTHS;
+        example = "add_months(started_at, 1, city)";
+    }
+    if (valid && expression_has_calendar(call->operation)) {
+        valid = read_after_argument(parser, call, ",", example);
+        call->calendar = valid ? read_expression(parser) : NULL;
+        valid = call->calendar != NULL;
+    }
+    return valid && read_after_argument(parser, call, ")", example);
 }
 
 static const struct term *
@@ -281,31 +328,25 @@ read_call(struct parser *parser)
                      {"size", "size(payments)", EXPRESSION_SIZE},
                      {"min", "min(fee, 500)", EXPRESSION_MIN},
                      {"max", "max(fee, 0)", EXPRESSION_MAX},
-                     {"add_months", "add_months(started_at, 1)", EXPRESSION_ADD_MONTHS}};
+                     {"add_months", "add_months(started_at, 1)", EXPRESSION_ADD_MONTHS},
+                     {"add_days", "add_days(now, 7, city)", EXPRESSION_ADD_DAYS},
+                     {"add_open_days", "add_open_days(now, 1, city)", EXPRESSION_ADD_OPEN_DAYS},
+                     {"at_time", "at_time(now, 20:00, city)", EXPRESSION_AT_TIME}};
     size_t found = 0, count = sizeof functions / sizeof functions[0];
     while (found < count && !is_at(parser, functions[found].name)) {
         found++;
     }
     if (found == count) {
         LEXEME_ERROR(parser,
-                     "unknown function `%s`: use sum, size, min, max or add_months, or write an "
-                     "operator before the bracket",
+                     "unknown function `%s`: use sum, size, min, max, add_days, add_months, "
+                     "add_open_days or at_time, or write an operator before the bracket",
                      QUOTE(parser->lexeme));
         return NULL;
     }
     struct term *call = make_term(parser, functions[found].operation);
-    const char *example = functions[found].example;
-    bool two = expression_operands(call->operation) == 2;
     (void)next_lexeme(parser); /* The opening bracket. */
-    call->left = next_lexeme(parser) ? read_expression(parser) : NULL;
-    if (call->left == NULL || !read_after_argument(parser, call, two ? "," : ")", example)) {
-        return NULL;
-    }
-    if (!two) {
-        return call;
-    }
-    call->right = read_expression(parser);
-    return call->right != NULL && read_after_argument(parser, call, ")", example) ? call : NULL;
+    return next_lexeme(parser) && read_arguments(parser, call, functions[found].example) ? call
+                                                                                         : NULL;
 }
 
 /* Reads a name, a number, a string or a keyword. */

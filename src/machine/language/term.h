@@ -18,8 +18,10 @@ struct term {
     enum expression_operation operation;
     struct bytes text;               /* The name, the string or the operator. */
     int64_t integer;                 /* For EXPRESSION_INTEGER. */
+    bool is_time_of_day;             /* The integer is written like `20:00`. */
     double number;                   /* For EXPRESSION_NUMBER. */
     const struct term *left, *right; /* The operands. With only one, `right` is NULL. */
+    const struct term *calendar;     /* The third operand, or NULL. */
     /* For EXPRESSION_ONE_OF, the first constant. For one of its constants, the next one. */
     const struct term *next;
     struct node place; /* The position for errors. Only `at` is set. */

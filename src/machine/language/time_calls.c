@@ -1,6 +1,7 @@
-/* See months.h. Thread: any. */
-#include "months.h"
+/* See time_calls.h. Thread: any. */
+#include "time_calls.h"
 
+#include "decide/local.h"
 #include "quantity.h"
 
 /* The meaning of an integer. */
@@ -15,7 +16,7 @@ dimension_of_operand(const struct draft *draft, const struct term *term)
 {
     if (term->operation == EXPRESSION_INTEGER) {
         int64_t us;
-        return (struct dimension){0, quantity_duration(term->text, &us)};
+        return (struct dimension){0, term->is_time_of_day || quantity_duration(term->text, &us)};
     }
     const int32_t attribute =
         term->operation == EXPRESSION_ATTRIBUTE ? draft_find(&draft->attributes, term->text) : -1;
@@ -62,21 +63,96 @@ dimension_of_term(const struct draft *draft, const struct term *term)
     return (struct dimension){a.times + b.times, has_unit};
 }
 
-bool
-months_check_call(struct draft *draft, const struct term *call)
+static bool
+check_number(struct draft *draft, const struct term *call, struct dimension number)
 {
-    const struct dimension time = dimension_of_term(draft, call->left);
-    const struct dimension months = dimension_of_term(draft, call->right);
-    if (time.times <= 0 || !time.has_unit) {
-        return DRAFT_ERROR(draft, &call->left->place, "`add_months` needs a time first: %s",
-                           months.times > 0 ? "swap the two values"
-                                            : "use `now` or an attribute of type timestamp");
+    const struct term *n = call->right;
+    const struct quoted name = findings_quote(call->text);
+    const bool counts_days =
+        call->operation == EXPRESSION_ADD_DAYS || call->operation == EXPRESSION_ADD_OPEN_DAYS;
+    if (number.has_unit) {
+        return DRAFT_ERROR(draft, &n->place,
+                           "`%s` needs a number of %s, but this is a %s: write it like "
+                           "`%s(started_at, 1%s)`",
+                           name.text, counts_days ? "days" : "months",
+                           number.times > 0 ? "time" : "duration", name.text,
+                           call->calendar != NULL ? ", city" : "");
     }
-    if (months.has_unit) {
-        return DRAFT_ERROR(draft, &call->right->place,
-                           "`add_months` needs a number of months, but this is a %s: write it like "
-                           "`add_months(started_at, 1)`",
-                           months.times > 0 ? "time" : "duration");
+    /* So a timeout is never refused for it. */
+    if (call->operation == EXPRESSION_ADD_OPEN_DAYS &&
+        (n->operation != EXPRESSION_INTEGER || n->integer < -LOCAL_OPEN_DAYS_MAX ||
+         n->integer > LOCAL_OPEN_DAYS_MAX)) {
+        return DRAFT_ERROR(draft, &n->place, "`add_open_days` needs a constant from -%d to %d",
+                           LOCAL_OPEN_DAYS_MAX, LOCAL_OPEN_DAYS_MAX);
     }
     return true;
+}
+
+bool
+time_call_check(struct draft *draft, const struct term *call)
+{
+    const struct dimension time = dimension_of_term(draft, call->left);
+    const struct dimension second = dimension_of_term(draft, call->right);
+    if (time.times <= 0 || !time.has_unit) {
+        return DRAFT_ERROR(draft, &call->left->place, "`%s` needs a time first: %s",
+                           QUOTE(call->text),
+                           second.times > 0 ? "swap the two values"
+                                            : "use `now` or an attribute of type timestamp");
+    }
+    if (call->operation != EXPRESSION_AT_TIME) {
+        return check_number(draft, call, second);
+    }
+    return (second.has_unit && second.times == 0) ||
+           DRAFT_ERROR(draft, &call->right->place,
+                       "`at_time` needs a time of day, such as `20:00` or `hour * 1h`");
+}
+
+/* -- Calendars --------------------------------------------------------------------------------- */
+
+static bool
+check_enum(struct draft *draft, const struct term *term, const struct definition_attribute *named)
+{
+    if (named->type != MACHINE_ENUM || !named->required) {
+        return DRAFT_ERROR(draft, &term->place,
+                           "`%s` cannot select a calendar: make it a required enum whose values "
+                           "are calendars",
+                           QUOTE(term->text));
+    }
+    for (uint32_t i = 0; i < named->values_count; i++) {
+        const struct bytes value = draft->definition.texts[named->values + i];
+        if (draft_find(&draft->calendars, value) < 0) {
+            return DRAFT_ERROR(draft, &term->place,
+                               "the value `%s` of `%s` is no calendar: add it to `calendars`",
+                               QUOTE(value), QUOTE(term->text));
+        }
+    }
+    return true;
+}
+
+bool
+time_call_find_calendar(struct draft *draft, const struct term *call, struct term *calendar_out)
+{
+    const struct term *term = call->calendar;
+    const bool is_name = term->operation == EXPRESSION_ATTRIBUTE;
+    const int32_t attribute = is_name ? draft_find(&draft->attributes, term->text) : -1;
+    const bool is_calendar = draft_find(&draft->calendars, term->text) >= 0;
+    *calendar_out = *term;
+    if (!is_name && term->operation != EXPRESSION_TEXT) {
+        return DRAFT_ERROR(
+            draft, &term->place,
+            "`%s` needs a calendar last: write its name from `calendars`, or an enum",
+            QUOTE(call->text));
+    }
+    if (attribute >= 0 && is_calendar) {
+        return DRAFT_ERROR(draft, &term->place,
+                           "`%s` is both an attribute and a calendar: rename one of them",
+                           QUOTE(term->text));
+    }
+    if (attribute >= 0) {
+        return check_enum(draft, term, &draft->definition.attributes[attribute]);
+    }
+    calendar_out->operation = EXPRESSION_TEXT;
+    return is_calendar ||
+           DRAFT_ERROR(draft, &term->place, "unknown calendar `%s`: declare it under `calendars`",
+                       QUOTE(term->text));
 }

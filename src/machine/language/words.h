@@ -11,7 +11,7 @@
 
 struct vocabulary {
     const char *owner; /* Describes the map in errors, such as "a state". */
-    const char *words[14];
+    const char *words[15];
 };
 
 /* For each of the first `count` words of the vocabulary, stores its key and value from `map` in

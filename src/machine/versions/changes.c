@@ -12,6 +12,7 @@
 #include "machine/replaces.h"
 #include "machine/rules.h"
 #include "machine/translate.h"
+#include "versions/calendars.h"
 #include "versions/excerpt.h"
 
 /* The charges for each edge or enum value, and for each version between the two. */
@@ -48,7 +49,7 @@ add_unsafe(struct version_pair *pair, const char *part, struct bytes name, const
     }
 }
 
-/* -- Attributes, kinds and states -------------------------------------------------------------- */
+/* -- Attributes, kinds, states and calendars --------------------------------------------------- */
 
 static bool
 keeps_attribute(struct version_pair *pair, struct definition_attribute old,
@@ -175,6 +176,25 @@ diff_states(struct version_pair *pair)
         if (now < 0 || excerpt_state(&pair->olds, *old) !=
                            excerpt_state(&pair->news, pair->to->definition.states[now])) {
             add_unsafe(pair, "state", old->name, now < 0 ? removed : changed);
+        }
+    }
+}
+
+/* Safe: a removed calendar, because the expression or the enum that named it has changed too. */
+static void
+diff_calendars(struct version_pair *pair)
+{
+    for (uint16_t i = 0; i < pair->from->definition.calendars_count; i++) {
+        const struct definition_calendar *old = &pair->from->definition.calendars[i];
+        const struct definition_calendar *now =
+            definition_find_calendar(&pair->to->definition, old->name);
+        pair->changes->cost += LOOKUP_COST + old->holidays.size;
+        if (now != NULL && !calendars_share_zone(old, now, &pair->changes->cost)) {
+            add_unsafe(pair, "calendar", old->name,
+                       bytes_equal(old->zone, now->zone) ? "has other rules from tzdata"
+                                                         : "has another zone");
+        } else if (now != NULL && !calendars_close_alike(old, now)) {
+            add_unsafe(pair, "calendar", old->name, "has other closed days");
         }
     }
 }
@@ -338,6 +358,7 @@ changes_find(struct unsafe_changes *changes, const struct machine *from, const s
     diff_attributes(&pair);
     diff_kinds(&pair);
     diff_states(&pair);
+    diff_calendars(&pair);
     diff_events(&pair);
     for (const struct machine *version = to; version != from; version = version->before) {
         if (lineage_has_migration(version)) {

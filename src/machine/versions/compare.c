@@ -8,6 +8,7 @@
 #include "language/expression.h"
 #include "machine/outline.h"
 #include "versions/aliases.h"
+#include "versions/calendars.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -379,6 +380,34 @@ compare_events(struct comparison *comparison)
 }
 
 static void
+compare_calendars(struct comparison *comparison)
+{
+    static const char *const keywords[] = {"zone", "closed", NULL};
+    const struct definition *from = &comparison->from.machine->definition;
+    const struct definition *to = &comparison->to.machine->definition;
+    uint64_t unused = 0;
+    for (uint16_t i = 0; i < from->calendars_count; i++) {
+        if (definition_find_calendar(to, from->calendars[i].name) == NULL) {
+            add_words(comparison, "- calendar %.*s", BYTES_FORMAT(from->calendars[i].name));
+            end_line(comparison);
+        }
+    }
+    for (uint16_t i = 0; i < to->calendars_count; i++) {
+        const struct definition_calendar *now = &to->calendars[i];
+        const struct definition_calendar *old = definition_find_calendar(from, now->name);
+        if (old == NULL) {
+            add_words(comparison, "+ calendar %.*s", BYTES_FORMAT(now->name));
+        } else {
+            const struct keyword_hashes differences = {
+                {!calendars_share_zone(old, now, &unused), !calendars_close_alike(old, now)}};
+            add_keywords(comparison, "calendar", now->name, keywords, (struct keyword_hashes){{0}},
+                         differences);
+        }
+        end_line(comparison);
+    }
+}
+
+static void
 list_steps(struct comparison *comparison, const struct machine *version)
 {
     const struct definition_migration *migration = version->definition.migration;
@@ -423,6 +452,7 @@ lineage_compare(const struct machine *from, const struct machine *to, lineage_di
     add_keywords(&comparison, "machine", machine_name(to), machine_keywords,
                  hash_heading(comparison.from), hash_heading(comparison.to));
     end_line(&comparison);
+    compare_calendars(&comparison);
     compare_parts(&comparison, LINEAGE_ATTRIBUTE, "attribute");
     compare_parts(&comparison, LINEAGE_STATE, "state");
     compare_events(&comparison);

@@ -21,6 +21,7 @@ excerpts_open(struct excerpts *excerpts, const struct machine *version, const st
     heading->kinds_count = heading->states_count = heading->events_count = 0;
     heading->rules_count = heading->creations_count = 0;
     heading->edges_count = heading->owners_count = 0;
+    heading->calendars_count = 0;
     heading->migration = NULL;
     /* Sets of attributes need a table, which stays blank. */
     heading->attributes_count = machine_attribute_count(old);

@@ -1,6 +1,7 @@
 /* Answers machine.get and machine.list. Thread: reader. */
 #include "common/assert.h"
 #include "machine/machine.h"
+#include "machine/zones.h"
 #include "requests/handler.h"
 #include "requests/reading.h"
 #include "wire/writer.h"
@@ -36,6 +37,7 @@ read_machine_get(struct reading *reading)
         .checksum = bytes_text(machine_checksum(definition->machine)),
         .source = definition->source,
         .events = buf_bytes(&events),
+        .zones = zones_of_machine(definition->machine),
     };
     wire_put_result(reading->out, wire->msgid);
     wire_put_machine(reading->out, &machine);

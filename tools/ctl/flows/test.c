@@ -47,7 +47,7 @@ compile_file_with_flows(struct file *file, const char *path, const char *encodin
     if (!definition_read(path, encoding, &file->text)) {
         return EXIT_ERROR;
     }
-    file->machine = definition_open(buf_bytes(&file->text), NULL, &file->findings);
+    file->machine = definition_open_with_zones(buf_bytes(&file->text), NULL, &file->findings);
     if (file->machine == NULL) {
         definition_print_findings(path, &file->findings);
         return EXIT_REFUSED;

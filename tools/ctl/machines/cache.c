@@ -6,8 +6,10 @@
 
 #include "calls.h"
 #include "common/assert.h"
+#include "machine/zones.h"
 #include "tables/typed.h"
 #include "tools/json.h"
+#include "tools/results.h"
 
 struct cached_machine {
     char name[QO_NAME_MAX + 1];
@@ -21,17 +23,9 @@ fetch_machine(struct ctl *ctl, const char *name, uint64_t version)
     struct qo_request request = {
         .method = QO_METHOD_MACHINE_GET, .machine = name, .machine_version = version};
     struct qo_result *result = ctl_look_up(ctl, &request);
-    struct machine *machine = NULL;
-    struct machine_error error;
-    struct buf compiled = {0};
-    size_t count = 0;
-    const struct qo_machine *found = result != NULL ? qo_result_machines(result, &count) : NULL;
-    if (count == 1 && machine_compile(bytes_make(found->source, found->source_size), &compiled,
-                                      &error) == QO_OK) {
-        machine = machine_open(buf_bytes(&compiled));
-        QO_ASSERT(machine != NULL);
-    }
-    buf_free(&compiled);
+    struct machine *machine = result != NULL ? zones_open_stored(text_of_key(result, "source"),
+                                                                 text_of_key(result, "zones"))
+                                             : NULL;
     qo_result_free(result);
     return machine;
 }

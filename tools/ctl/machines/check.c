@@ -9,7 +9,9 @@
 
 #include "cli/output.h"
 #include "commands.h"
+#include "common/clock.h"
 #include "machine/lineage.h"
+#include "machine/zones.h"
 #include "machines/definitions.h"
 #include "tools/json.h"
 
@@ -148,7 +150,11 @@ run_machine_check(struct ctl *ctl)
             status = EXIT_ERROR;
             continue;
         }
-        machine_close(definition_open(buf_bytes(&file->source), &others, &findings));
+        machine_close(definition_open_with_zones(buf_bytes(&file->source), &others, &findings));
+        if (file->machine != NULL) {
+            zones_warn_of_holidays(file->machine, buf_bytes(&file->source), clock_wall_us(),
+                                   &findings);
+        }
         if (file->is_misfit) {
             findings.errors[findings.errors_count++] = file->misfit;
         }

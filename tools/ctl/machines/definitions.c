@@ -5,6 +5,7 @@
 
 #include "common/assert.h"
 #include "common/source.h"
+#include "machine/zones.h"
 #include "tools/input.h"
 #include "tools/json.h"
 
@@ -32,18 +33,35 @@ definition_read(const char *path, const char *encoding, struct buf *out)
     return is_read;
 }
 
-struct machine *
-definition_open(struct bytes source, const struct machine_others *others,
-                struct machine_findings *findings_out)
+static struct machine *
+open_source(struct bytes source, const struct machine_others *others, bool needs_zones,
+            struct machine_findings *findings)
 {
     struct buf compiled = {0};
     struct machine *machine = NULL;
-    if (machine_check(source, others, &compiled, findings_out) == QO_OK) {
+    if (machine_check(source, others, &compiled, findings) == QO_OK && needs_zones) {
+        findings->errors_count = !zones_append_local(source, &compiled, &findings->errors[0]);
+    }
+    if (findings->errors_count == 0) {
         machine = machine_open(buf_bytes(&compiled));
         QO_ASSERT(machine != NULL);
     }
     buf_free(&compiled);
     return machine;
+}
+
+struct machine *
+definition_open(struct bytes source, const struct machine_others *others,
+                struct machine_findings *findings_out)
+{
+    return open_source(source, others, false, findings_out);
+}
+
+struct machine *
+definition_open_with_zones(struct bytes source, const struct machine_others *others,
+                           struct machine_findings *findings_out)
+{
+    return open_source(source, others, true, findings_out);
 }
 
 void

@@ -21,6 +21,9 @@ bool definition_read(const char *path, const char *encoding, struct buf *out);
  * machine_check()). It may be NULL. */
 struct machine *definition_open(struct bytes source, const struct machine_others *others,
                                 struct machine_findings *findings_out);
+/* The same, with this host's rules for its time zones (machine/zones.h). */
+struct machine *definition_open_with_zones(struct bytes source, const struct machine_others *others,
+                                           struct machine_findings *findings_out);
 
 /* Prints errors and warnings as compilers do: `path:line:column: message`. */
 void definition_print_findings(const char *path, const struct machine_findings *findings);

@@ -172,10 +172,12 @@ class Machine(Record):
     checksum: str  # The checksum of the definition, in hex.
     source: str  # Only from `machine.get`. The definition, in YAML.
     events: list[str]  # Only from `machine.get`. The names of its events, sorted.
+    # Only from `machine.get`. With calendars: the stored rules of their time zones, a line for each.
+    zones: str | None
     changed: bool  # Only from `machine.put`. False if there was nothing to change.
     # Only from `machine.put`. Valid parts of the definition that may be mistakes. Keys: line, column, why.
     warnings: list[dict[str, Any]] | None
-    may_lack = frozenset({"warnings"})
+    may_lack = frozenset({"zones", "warnings"})
 
 
 class Status(Record):

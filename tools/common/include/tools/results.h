@@ -35,6 +35,8 @@ json_t *json_of_value(const struct qo_value *value);
 json_t *json_of_key(const struct qo_result *result, const char *key);
 /* Returns the value of a key in a result as an integer, or 0 if the key is missing. */
 int64_t integer_of_key(const struct qo_result *result, const char *key);
+/* Returns the string under a key of a result, or BYTES_NONE. It points into `result`. */
+struct bytes text_of_key(const struct qo_result *result, const char *key);
 
 /* Adds an attribute to a request. Returns false if the protocol does not allow the value. After
  * that, every request that uses this `attributes` object fails. */

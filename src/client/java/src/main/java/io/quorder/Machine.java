@@ -16,6 +16,8 @@ import java.util.Map;
  * @param warnings Only from {@code machine.put}. Valid parts of the definition that may be
  *     mistakes. Keys: {@code line}, {@code column}, {@code why}.
  * @param events Only from {@code machine.get}. The names of its events, sorted.
+ * @param zones Only from {@code machine.get}. With calendars: the stored rules of their time zones,
+ *     a line for each. If it is missing: null.
  */
 public record Machine(
     String machine,
@@ -24,7 +26,8 @@ public record Machine(
     String source,
     boolean changed,
     List<Map<String, Object>> warnings,
-    List<String> events) {
+    List<String> events,
+    String zones) {
   static Machine of(Fields from) {
     return new Machine(
         from.string("machine"),
@@ -33,6 +36,7 @@ public record Machine(
         from.string("source"),
         from.bool("changed"),
         from.maps("warnings"),
-        from.strings("events"));
+        from.strings("events"),
+        from.string("zones"));
   }
 }

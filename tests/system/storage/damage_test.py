@@ -103,7 +103,11 @@ class Damage(BackupTest):
         tables = sorted(self.tables(n), key=lambda one: -one.stat().st_size)
         table = next(one for one in tables if blocks_of(one)[0] == family)
         start, size = blocks_of(table)[1][kind]
-        at, bit = start + self.rng.randrange(size), 1 << self.rng.randrange(8)
+        return table.name, self.flip_at(table, start + self.rng.randrange(size))
+
+    def flip_at(self, table, at):
+        """Flips a bit of one byte. Returns a function that repairs it."""
+        bit = 1 << self.rng.randrange(8)
 
         def toggle():
             with table.open("r+b") as file:
@@ -113,7 +117,7 @@ class Damage(BackupTest):
                 file.write(bytes([byte ^ bit]))
 
         toggle()
-        return table.name, toggle
+        return toggle
 
     def logged(self, n, event):
         return self.cluster.log(n).read_text().count(f" {event} ")

@@ -44,6 +44,7 @@ TINY = {
     "queues": "--scale 0.01 --rounds 1 --baseline {build} --only throughput backlog stock idle failures",
     "relay-speed": "--short",
     "restart": "--orders 1000 --seconds 1 --data {data}",
+    "scrub": "--events 1000 --rounds 1 --data {data}",
     "size": "--orders 1000 --data {data}, "
             "--realistic 6000,9000 --tiny 6000,30000 --invoices 6000,9000 --seconds 1 --data {data}",
     "speed": "reads-during-writes backups",

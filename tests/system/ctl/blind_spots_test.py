@@ -103,6 +103,16 @@ class Dates(Files):
         self.assertIn(", not complete\n  not reached: some dates, because event `renew` of machine `m` "
                       "divides a time; test the dates that matter in flows\n  never accepted: ", out)
 
+    def test_a_violation_with_a_calendar(self):
+        # Flows begin on a Thursday, so the second open day is four days later.
+        source = machine(go("set: {u: 'add_open_days(now, 2, BER)'}"), TIMES,
+                         more="calendars: {BER: {zone: Europe/Berlin, closed: [sat, sun]}}")
+        create = "o create m {t: now} -> A"
+        self.assertEqual(self.reason(source, lines=[create, "never o where u > now + 5d", "explore 30"]),
+                         "event `go` of machine `m` uses a calendar")
+        done = self.play([create, "never o where u = t + 4d", "explore 30"], source, status=1)
+        self.assertRegex(done.stderr, "(?s)broken rule: never o where u = t .*#> o go -> A")
+
     def test_expressions(self):
         for words, why in (
                 ("when: now > 1800000000000000", COMPARES), ("when: t + 1d = a", COMPARES),

@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from harness import ROOT, needs
+from harness import ROOT, directory, needs
 
 COMPAT = ROOT / "tests/compat"
 
@@ -27,3 +27,12 @@ def data_sets():
 @pytest.mark.alone  # The checks use a new token on a follower, which waits only 300 ms for it.
 def test_data(name):
     needs.passes(sys.executable, COMPAT / "check-data", ROOT, name)
+
+
+@pytest.mark.long
+@pytest.mark.alone
+def test_the_next_release_can_record_its_story():
+    sets = directory("compat")
+    needs.passes(sys.executable, COMPAT / "make-data", ROOT, "--to", sets, "level14")
+    output = needs.passes(sys.executable, COMPAT / "check-data", ROOT, *sets.iterdir())
+    assert "check-data: 5 stores" in output

@@ -12,13 +12,14 @@ import re
 import textwrap
 
 import harness
-from system.demos.subscriptions_test import (CENTS, DAY, EPOCH, FILES, MICROSECOND, months_later, periods,
-                                             timestamp)
+from system.demos.subscriptions_test import CENTS, DAY, FILES, MICROSECOND, ZONE, months_later, periods
 from system.payments import shop
 from system.storage.closed import digest
 
 PAGE = (harness.ROOT / "docs/recipes/subscriptions.md").read_text()
 IMPORT_INVOICE, AMEND, LIST_STOPPED = map(textwrap.dedent, re.findall(r"(?s)```sh\n(.*?) *```", PAGE))
+SUBSCRIPTION = FILES["subscription.yaml"].replace(ZONE.key, "UTC")  # No real clock change affects the test.
+EPOCH = datetime.datetime(1970, 1, 1)
 GROUP, STEPS = harness.scale(6, 6, 20), harness.scale(40, 40, 150)
 PAID_BY_REMITTANCE = FILES["invoice.yaml"].partition("states:")[0] + """\
   payment_id: {type: string}
@@ -37,6 +38,10 @@ def now():
     return datetime.datetime.now(datetime.UTC).replace(tzinfo=None)
 
 
+def timestamp(time):
+    return (time - EPOCH) // MICROSECOND
+
+
 def iso(microseconds):
     return f"{EPOCH + microseconds * MICROSECOND:%FT%T.%fZ}"
 
@@ -46,7 +51,7 @@ def period_of(invoice):
 
 
 class Restore(shop.Shop):
-    machines = (PAID_BY_REMITTANCE, FILES["subscription.yaml"], *shop.Shop.machines)
+    machines = (PAID_BY_REMITTANCE, SUBSCRIPTION, *shop.Shop.machines)
 
     def start(self):
         self.cluster.run_joined(1, "--timeout-grace-ms", "0")

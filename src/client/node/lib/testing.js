@@ -41,7 +41,7 @@ function readAddress(child) {
 /** @param {import('../index.js').Time} time */
 function formatTime(time) {
   if (isDate(time)) return time.toISOString();
-  return ('toInstant' in time ? time.toInstant() : time).toString({ smallestUnit: 'microsecond' });
+  return new Temporal.Instant(time.epochNanoseconds).toString({ smallestUnit: 'microsecond' });
 }
 
 /** @param {Client} client @param {string | URL} file */

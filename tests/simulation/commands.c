@@ -96,6 +96,9 @@ commands_start(uint64_t seed)
     buf_clear(&compiled);
     enum qo_error status = machine_compile(bytes_text(source), &compiled, &error);
     EXPECT(status == QO_OK, "the machine does not compile: line %u: %s", error.line, error.why);
+    if (model_needs_level_14(seed)) {
+        buf_format(&compiled, MODEL_ZONE " 0 - %d\n", MODEL_ZONE_OFFSET);
+    }
 }
 
 static struct command

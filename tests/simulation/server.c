@@ -25,6 +25,7 @@
 #include "store/forget.h"
 #include "store/store.h"
 #include "story.h"
+#include "wire/writer.h"
 
 struct server {
     unsigned id;
@@ -348,6 +349,21 @@ is_half_erased(struct store_view *view, struct bytes order)
     return waits;
 }
 
+/* The cut-off is at 20:00 on the local day after the creation. */
+static void
+check_cutoff(unsigned member, const char *id, const struct order_record *record)
+{
+    const int64_t second = 1000000, day = 86400 * second, offset = MODEL_ZONE_OFFSET * second;
+    const int64_t tomorrow = ((record->created_at + offset) / day + 1) * day - offset;
+    struct buf expected = {0};
+    struct attribute cutoff;
+    wire_put_integer(&expected, tomorrow + day * 20 / 24);
+    EXPECT(attributes_find(record->attributes, bytes_text("cutoff"), &cutoff) &&
+               bytes_equal(cutoff.value, buf_bytes(&expected)),
+           "member %u: %s has a wrong cut-off", member, id);
+    buf_free(&expected);
+}
+
 static struct truth_read
 look_at_order(struct server *server, struct store_view *view, uint32_t order)
 {
@@ -371,6 +387,7 @@ look_at_order(struct server *server, struct store_view *view, uint32_t order)
         }
         if (model_has_lines() && server->id != wrong_member()) {
             lines_check(server->id, view, definition, order, record.attributes);
+            check_cutoff(server->id, id, &record);
         }
         EXPECT(!chance_permille(20) || is_half_erased(view, bytes_text(id)) ||
                    feed_verify_order(view, bytes_text(id), why),

@@ -338,6 +338,13 @@ struct definition_migration {
     uint32_t replaces; /* A version, or 0. See machine/replaces.h. */
 };
 
+#define QO_CALENDARS_MAX 256U
+#define QO_CLOSED_DAYS_MAX 4096U /* In one calendar. */
+#define QO_ZONES_BYTES_MAX QO_KIB(512U)
+static_assert(QO_ZONES_BYTES_MAX + QO_DEFINITION_SOURCE_MAX + QO_EVENTS_MAX * 2 * QO_NAME_MAX <
+                  QO_MESSAGE_MAX,
+              "the result of machine.get fits into a response");
+
 enum { CALENDAR_ALL_WEEKDAYS = 0x7f };
 struct definition_calendar {
     struct bytes name; /* The first field, as definition_find() requires. */

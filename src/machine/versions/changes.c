@@ -3,7 +3,7 @@
  *
  * Each part of the old version must have the same excerpt in the new one. So renames and new parts
  * are safe, and the comments that begin with "Safe" are the rest of the safe list. Each needs a row
- * in tests/unit/apply/mutations.h.
+ * in tests/unit/apply/mutations.h, or for calendars in tests/unit/machine/calendars_test.c.
  */
 #include "machine/changes.h"
 
@@ -180,7 +180,7 @@ diff_states(struct version_pair *pair)
     }
 }
 
-/* Safe: a removed calendar, because the expression or the enum that named it has changed too. */
+/* Safe: a removed calendar. If a rule used it, that rule or its enum has changed too. */
 static void
 diff_calendars(struct version_pair *pair)
 {

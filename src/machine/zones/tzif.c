@@ -8,7 +8,7 @@
 #include "common/tzdata.h"
 #include "decide/zone.h"
 
-enum { FILE_SIZE_MAX = 64 * 1024, RELEASE_SIZE = 32, TYPE_SIZE = 6 };
+enum { FILE_SIZE_MAX = 64 * 1024, FIRST_LINE_MAX = 64, TYPE_SIZE = 6 };
 
 /* The parts of a data block that define offsets. */
 struct block {
@@ -104,12 +104,15 @@ read_start(struct bytes name, size_t size, struct buf *out)
 static void
 append_release(struct buf *out)
 {
+    static const char prefix[] = "# version ";
     struct buf start = {0};
-    char release[RELEASE_SIZE] = "unknown";
-    (void)read_start(bytes_text("tzdata.zi"), (size_t)2 * RELEASE_SIZE, &start);
+    (void)read_start(bytes_text("tzdata.zi"), FIRST_LINE_MAX, &start);
     buf_put_u8(&start, '\0');
-    (void)sscanf((const char *)start.data, "# version %31[0-9a-z.-]", release);
-    buf_format(out, "%s ", release);
+    const char *line = (const char *)start.data;
+    const char *release = strncmp(line, prefix, strlen(prefix)) == 0 ? line + strlen(prefix) : "";
+    const size_t size = strspn(release, "0123456789abcdefghijklmnopqrstuvwxyz");
+    buf_format(out, "%.*s ",
+               BYTES_FORMAT(size > 0 ? bytes_make(release, size) : bytes_text("unknown")));
     buf_free(&start);
 }
 

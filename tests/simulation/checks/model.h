@@ -47,6 +47,9 @@ bool model_forgets(uint64_t seed);
 bool model_needs_level_14(uint64_t seed);
 /* Returns whether this run has that definition. */
 bool model_has_lines(void);
+/* The zone of its calendar. No host has it, so only the rules in the log can decide. */
+#define MODEL_ZONE "Simulated/Town"
+enum { MODEL_ZONE_OFFSET = 19800 };
 /* Returns the units of that article in an order with this key, or 0 if the run has no article. */
 uint32_t model_goods(uint32_t key);
 /* Prepares the model for the definition of this run. */

@@ -28,15 +28,23 @@ events: {shut: {from: OPEN, to: SHUT, accepts: [key]}}
 """
 MISTAKES = {"initial: OPEN": "", "version: 1": "version: 0", "door": "a door", "string": "text",
             "1h": "1 hour", "after: 1h, ": "", "true": "'true'", "from: OPEN, ": "", "accepts": "accept",
-            "[key]": "key", "to: SHUT": "to: SHUT, then: [{order: key}]"}
+            "[key]": "key", "events:": "calendars: {c: {zone: UTC, closed: [sunday]}}\nevents:",
+            "to: SHUT": "to: SHUT, then: [{order: key}]"}
 
 
 def strings(code):
     return sorted(re.findall(r'"(\w+)"', code))
 
 
+class Loader(yaml.SafeLoader):
+    """Keeps dates as strings, like YAML 1.2 and the editors that use the schema."""
+
+    yaml_constructors = yaml.SafeLoader.yaml_constructors | {
+        "tag:yaml.org,2002:timestamp": yaml.SafeLoader.construct_yaml_str}
+
+
 def errors(source):
-    return [one.message for one in jsonschema.Draft7Validator(SCHEMA).iter_errors(yaml.safe_load(source))]
+    return [one.message for one in jsonschema.Draft7Validator(SCHEMA).iter_errors(Loader(source).get_data())]
 
 
 class Schema(unittest.TestCase):

@@ -1,3 +1,4 @@
+qo_unit_test(machine/calendars LINKS qo_wire)
 qo_unit_test(machine/canonical)
 qo_unit_test(machine/decide)
 qo_unit_test(machine/expression)

@@ -1,7 +1,7 @@
 """
 Goal: the functions with a calendar agree with Python's zoneinfo, in every zone and around each change of its
-clocks. Method: a node computes them for seeded times near each change, and for random ones. Half of the zones
-come from slim files, in which the final rule replaces the recent transitions.
+clocks. Method: a node computes them for seeded times near each change, and for random ones. The node reads
+half of the zones from slim files, in which the final rule replaces the recent transitions.
 """
 
 import calendar
@@ -77,13 +77,13 @@ class EveryZone(harness.Test):
         super().setUpClass()
 
     def read_zone(self, name):
-        """Debian 12's zic writes a few slim files that contradict their own final rule."""
+        """Chooses the node's file, and returns the system's zone. Debian 12's zic writes a few slim files
+        that contradict their own final rule."""
         slim, fat = (zoneinfo.ZoneInfo.from_file(io.BytesIO((directory / name).read_bytes()))
                      for directory in (self.zones, SYSTEM))
-        if self.rng.random() < 0.5 and all(slim.utcoffset(one) == fat.utcoffset(one) for one in WEEKS):
-            return slim
-        (self.zones / name).unlink()  # Its aliases are hard links.
-        shutil.copy(SYSTEM / name, self.zones / name)
+        if self.rng.random() < 0.5 or any(slim.utcoffset(one) != fat.utcoffset(one) for one in WEEKS):
+            (self.zones / name).unlink()  # Its aliases are hard links.
+            shutil.copy(SYSTEM / name, self.zones / name)
         return fat
 
     def probes(self, zone, changes):

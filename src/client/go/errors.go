@@ -77,7 +77,8 @@ func (e *Error) Unwrap() error { return e.cause }
 // ErrIncomplete follows the last order of [Client.Orders] if orders may be missing.
 var ErrIncomplete = errors.New("quorder: orders may be missing, because an index is still being built")
 
-// ErrHistoryIncomplete follows the last change of [Client.ResourceHistory] if older ones are unknown.
+// ErrHistoryIncomplete follows the last item of [Client.History] or [Client.ResourceHistory] if older
+// ones are unknown.
 var ErrHistoryIncomplete = errors.New("quorder: older changes were removed, or were not recorded")
 
 // failure returns an error that the client itself has detected.

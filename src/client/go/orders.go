@@ -208,19 +208,47 @@ func convertDurationBounds(p params) {
 }
 
 // History iterates over the events of an order. It accepts [WithFromVersion] and [WithDescending].
+// If retention has removed some of them, [ErrHistoryIncomplete] follows the last one.
 func (c *Client) History(ctx context.Context, id string, options ...Option) iter.Seq2[Event, error] {
-	return paginate(newParams(options, Option{"id", id}), func(p *params) ([]Event, bool, error) {
-		result, err := fetch[page](ctx, c, "order.history", *p)
-		if len(result.Events) == 0 {
-			return nil, false, err
-		}
-		step := int64(1)
-		if p.get("descending") == true {
-			step = -1
-		}
-		p.set("from_version", result.Events[len(result.Events)-1].Version+step)
-		return result.Events, result.More, nil
-	})
+	first := newParams(options, Option{"id", id})
+	step := int64(1)
+	if first.get("descending") == true {
+		step = -1
+	}
+	return func(yield func(Event, error) bool) {
+		complete, isFirstPage := true, true
+		paginate(first, func(p *params) ([]Event, bool, error) {
+			result, err := fetch[page](ctx, c, "order.history", *p)
+			if err != nil {
+				return nil, false, err
+			}
+			complete, isFirstPage = complete && !lacksEvents(*p, result, isFirstPage), false
+			if result.More && len(result.Events) > 0 {
+				p.set("from_version", result.Events[len(result.Events)-1].Version+step)
+				return result.Events, true, nil
+			}
+			if !complete {
+				err = ErrHistoryIncomplete
+			}
+			return result.Events, false, err
+		})(yield)
+	}
+}
+
+// lacksEvents reports whether retention, which removes the oldest events first, has cut a page of
+// a history.
+func lacksEvents(p params, result page, isFirstPage bool) bool {
+	start, hasStart := p.get("from_version").(int64)
+	events, descending := result.Events, p.get("descending") == true
+	switch {
+	case descending && len(events) == 0:
+		return !hasStart || start > 0
+	case descending:
+		return !result.More && events[len(events)-1].Version > 1
+	case len(events) == 0:
+		return start <= 1 || !isFirstPage
+	}
+	return events[0].Version > max(start, 1)
 }
 
 // Refusals iterates over recently refused operations, newest first. It accepts [WithMachine],

@@ -57,8 +57,14 @@ async def do_batch(client, operations, **options):
                         for one in results]}
 
 
-async def do_history(client, id):  # pylint: disable=redefined-builtin
-    return {"events": [event async for event in client.history(id)]}
+async def do_history(client, id, **options):  # pylint: disable=redefined-builtin
+    found = client.history(id, **options)
+    return {"events": [event async for event in found], "complete": found.complete}
+
+
+async def do_resource_history(client, kind, name):
+    found = client.resource_history(kind, name)
+    return {"count": len([change async for change in found]), "complete": found.complete}
 
 
 async def do_orders(client, machine, **options):

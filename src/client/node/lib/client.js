@@ -16,10 +16,14 @@ const { QueueWorker } = require('./work.js');
 const INDEX_PAUSE_MS = 100; // Between two requests for a page whose index is being built.
 
 /**
- * @typedef {object} IndexWait Makes a loop wait for an index that is being built.
- * @property {number} ms
- * @property {() => void} warn called if the loop continues without the index
+ * @typedef {object} Gaps Tells a loop how to handle a page from which items may be missing.
+ * @property {() => void} warn called once if the loop continues without these items
+ * @property {number} [waitMs] how long the loop requests the page again, for an index that is being built
+ * @property {(page: any, more: object) => boolean} [isIn] by default, whether the page's `complete` is false
  */
+
+/** @param {any} page */
+const isIncomplete = (page) => page.complete === false;
 
 /**
  * An answer with several pages. `await` gives the first page, and `for await` gives the items of all pages.
@@ -29,19 +33,24 @@ class Pages {
   #ask;
   #items;
   #next;
-  #index;
+  #gaps;
+  #complete = true;
 
   /**
    * @param {(more: object) => Promise<Page>} ask
    * @param {keyof Page} items
    * @param {(page: Page) => object | null} next returns the parameters for the next page, or null
-   * @param {IndexWait} [index]
+   * @param {Gaps} [gaps]
    */
-  constructor(ask, items, next, index) {
+  constructor(ask, items, next, gaps) {
     this.#ask = ask;
     this.#items = items;
     this.#next = next;
-    this.#index = index;
+    this.#gaps = gaps;
+  }
+
+  get complete() {
+    return this.#complete;
   }
 
   /** @type {Promise<Page>['then']} */
@@ -50,23 +59,36 @@ class Pages {
   }
 
   async *[Symbol.asyncIterator]() {
-    let index = this.#index;
+    const { warn, waitMs = 0, isIn = isIncomplete } = this.#gaps ?? {};
+    let complete = (this.#complete = true);
     for (let more = /** @type {object | null} */ ({}); more; ) {
       const start = monotonic();
-      /** @type {Page & { complete?: boolean }} */
       let page = await this.#ask(more);
-      while (index && page.complete === false && monotonic() - start + INDEX_PAUSE_MS < index.ms) {
+      while (complete && isIn(page, more) && monotonic() - start + INDEX_PAUSE_MS < waitMs) {
         await pause(INDEX_PAUSE_MS);
         page = await this.#ask(more);
       }
-      if (index && page.complete === false) {
-        index.warn();
-        index = undefined;
+      if (complete && isIn(page, more)) {
+        complete = this.#complete = false;
+        warn?.();
       }
       yield* /** @type {any} */ (page[this.#items]);
       more = this.#next(page);
     }
   }
+}
+
+/**
+ * Reports whether retention, which removes the oldest events first, has cut a page of an order's history.
+ * @param {{ events: { version: number }[], more: boolean }} page
+ * @param {{ fromVersion?: number, descending?: boolean }} options those of the first page
+ * @param {{ fromVersion?: number }} next the parameters of a later page
+ */
+function lacksEvents({ events, more }, { fromVersion, descending }, next) {
+  const start = next.fromVersion ?? fromVersion;
+  if (descending) return !more && (events.length > 0 ? events[events.length - 1].version > 1 : start !== 0);
+  const wanted = start || 1;
+  return events.length > 0 ? events[0].version > wanted : wanted === 1 || 'fromVersion' in next;
 }
 
 class Client {
@@ -125,15 +147,20 @@ class Client {
    * @param {object} params
    * @param {import('../index.js').ReadOptions} options
    * @param {string} items the key of the items in a page
-   * @param {IndexWait} [index]
+   * @param {Gaps} [gaps]
    */
-  #listing(method, params, options, items, index) {
+  #listing(method, params, options, items, gaps) {
     return new Pages(
       (more) => this.#call(method, params, { ...options, ...more }),
       items,
       ({ cursor }) => (cursor ? { cursor } : null),
-      index,
+      gaps,
     );
+  }
+
+  /** @param {string} subject the order or resource */
+  #warnOfHistory(subject) {
+    this.#cluster.options.log(`${subject}: the history is incomplete, because its start is not stored.`, 'warn');
   }
 
   // -- Orders ----------------------------------------------------------------------------------------
@@ -186,6 +213,7 @@ class Client {
       (more) => this.#call('order.history', { id }, { ...options, ...more }),
       'events',
       ({ more, events }) => (more ? { fromVersion: events.at(-1).version + step } : null),
+      { warn: () => this.#warnOfHistory(id), isIn: (page, next) => lacksEvents(page, options, next) },
     );
   }
 
@@ -193,7 +221,7 @@ class Client {
   list(machine, options = {}) {
     const { deadlineMs, log } = this.#cluster.options;
     return this.#listing('order.list', { machine }, options, 'orders', {
-      ms: options?.deadlineMs ?? deadlineMs,
+      waitMs: options?.deadlineMs ?? deadlineMs,
       warn: () => log(`${machine}: orders may be missing, because an index is still being built.`, 'warn'),
     });
   }
@@ -244,7 +272,9 @@ class Client {
 
   /** @type {import('../index.js').Client['resourceHistory']} */
   resourceHistory(kind, name, options = {}) {
-    return this.#listing('resource.history', { kind, name }, options, 'changes');
+    return this.#listing('resource.history', { kind, name }, options, 'changes', {
+      warn: () => this.#warnOfHistory(`${kind}/${name}`),
+    });
   }
 
   // -- The feed --------------------------------------------------------------------------------------

@@ -80,12 +80,17 @@ const actions = {
   async batch({ operations, ...options }) {
     return { results: (await client.batch(operations.map(ownKeys), options)).map(resultOf) };
   },
-  async history({ id }) {
-    return { events: (await collect(client.history(id))).map(protocolKeys) };
+  async history({ id, ...options }) {
+    const found = client.history(id, options);
+    return { events: (await collect(found)).map(protocolKeys), complete: found.complete };
+  },
+  async resource_history({ kind, name }) {
+    const found = client.resourceHistory(kind, name);
+    return { count: (await collect(found)).length, complete: found.complete };
   },
   async orders({ machine, ...options }) {
-    const orders = await collect(client.list(machine, options));
-    return { orders, complete: (await client.list(machine, options)).complete };
+    const found = client.list(machine, options);
+    return { orders: await collect(found), complete: found.complete };
   },
   count: ({ machine, ...options }) => client.count(machine, options),
   async take({ machine, state, event, attributes, ...options }) {

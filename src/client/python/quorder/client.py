@@ -438,7 +438,8 @@ class AsyncClient:
 
     def history(self, order: str, /, *, from_version: Optional[int] = None, descending: bool = False,
                 consistency: Optional[str] = None, min_seq: Optional[int] = None) -> Pages[Event]:
-        """Iterates over the events of an order, starting at `from_version`."""
+        """Iterates over the events of an order, starting at `from_version`. Afterwards, `complete` is false
+        if retention has removed some of them."""
         params = {"id": order, "from_version": from_version, "descending": descending,
                   "consistency": consistency, "min_seq": min_seq}
         return History(partial(self._call, "order.history"), params)

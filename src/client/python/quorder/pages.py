@@ -58,10 +58,22 @@ class Pages(AsyncIterator[T], Generic[T]):
 class History(Pages[Event]):
     """The events of one order."""
 
+    has_read = False
+
+    def lacks_events(self, events: List[Event]) -> bool:
+        """Whether retention has removed events of this page. It removes the oldest ones first."""
+        start = self.params.get("from_version")
+        if self.params.get("descending"):
+            return self.is_last and (events[-1].version > 1 if events else start != 0)
+        start = start or 1
+        return events[0].version > start if events else start == 1 or self.has_read
+
     async def next_page(self) -> List[Event]:
         page = await self.ask(self.params)
         events = [Event(one) for one in page["events"]]
         self.is_last = not page["more"]
+        self.complete = self.complete and not self.lacks_events(events)
+        self.has_read = True
         if events:
             step = -1 if self.params.get("descending") else 1
             self.params["from_version"] = events[-1].version + step

@@ -46,6 +46,7 @@ var optionByKey = map[string]func(question, string) quorder.Option{
 	"below":           option(quorder.WithBelow[int64]),
 	"prefix":          option(quorder.WithPrefix),
 	"from_seq":        option(quorder.WithFromSeq),
+	"from_version":    option(quorder.WithFromVersion),
 	"epoch":           option(quorder.WithEpoch),
 	"limit":           option(quorder.WithLimit),
 	"wait_ms":         option(quorder.WithWait),
@@ -96,14 +97,14 @@ func ask(ctx context.Context, c *quorder.Client, q question) (any, error) {
 	case "get":
 		return c.Get(ctx, id, q.options()...)
 	case "history":
-		events, err := collect(c.History(ctx, id), -1, "actor", "reason", "request_id", "trace")
-		return object{"events": events}, err
+		events, err := collect(c.History(ctx, id, q.options()...), -1, "actor", "reason", "request_id", "trace")
+		return withComplete(object{"events": events}, err, quorder.ErrHistoryIncomplete)
+	case "resource_history":
+		changes, err := collect(c.ResourceHistory(ctx, q.text("kind"), q.text("name")), -1)
+		return withComplete(object{"count": len(changes)}, err, quorder.ErrHistoryIncomplete)
 	case "orders":
 		orders, err := collect(c.Orders(ctx, machine, q.options("state")...), -1)
-		if errors.Is(err, quorder.ErrIncomplete) {
-			return object{"orders": orders, "complete": false}, nil
-		}
-		return object{"orders": orders, "complete": true}, err
+		return withComplete(object{"orders": orders}, err, quorder.ErrIncomplete)
 	case "count":
 		return c.Count(ctx, machine, q.options()...)
 	case "take":
@@ -131,6 +132,15 @@ func ask(ctx context.Context, c *quorder.Client, q question) (any, error) {
 		return workerOf(q.text("worker")).ask(c, q)
 	}
 	return nil, fmt.Errorf("unknown action %v", q["do"])
+}
+
+// withComplete replaces the error that ends a partial result with the key "complete".
+func withComplete(answer object, err, partial error) (any, error) {
+	answer["complete"] = err == nil
+	if errors.Is(err, partial) {
+		err = nil
+	}
+	return answer, err
 }
 
 // withNulls returns a record as a map, with null for the keys whose strings are empty.

@@ -6,6 +6,7 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.Objects;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.function.Function;
@@ -78,15 +79,38 @@ public final class Pages<T> implements Iterable<T> {
 
   static Pages<Event> history(EventLoop loop, Command command) {
     int step = command.params.containsKey("descending") ? -1 : 1;
+    Object first = command.params.get("from_version");
     return new Pages<>(
         pages -> {
           Fields page = loop.execute(command, Function.identity());
-          pages.add(page.objects("events", Event::of));
-          if (!pages.items.isEmpty()) {
-            command.with("from_version", pages.items.getLast().version() + step);
+          List<Event> events = page.objects("events", Event::of);
+          boolean more = page.bool("more");
+          Number start = (Number) command.params.get("from_version");
+          pages.complete &=
+              step > 0
+                  ? !lacksFirst(events, start, Objects.equals(start, first))
+                  : more || !lacksLast(events, start);
+          pages.add(events);
+          if (!events.isEmpty()) {
+            command.with("from_version", events.getLast().version() + step);
           }
-          return page.bool("more");
+          return more;
         });
+  }
+
+  /**
+   * Reports whether retention, which removes the oldest events first, has cut an ascending page.
+   */
+  private static boolean lacksFirst(List<Event> events, Number start, boolean isFirstPage) {
+    long wanted = start == null ? 1 : Math.max(start.longValue(), 1);
+    return events.isEmpty() ? wanted == 1 || !isFirstPage : events.getFirst().version() > wanted;
+  }
+
+  /** Reports whether the last descending page ends before the order's first event. */
+  private static boolean lacksLast(List<Event> events, Number start) {
+    return events.isEmpty()
+        ? start == null || start.longValue() > 0
+        : events.getLast().version() > 1;
   }
 
   void add(List<T> page) {

@@ -268,7 +268,10 @@ public final class QuorderClient implements AutoCloseable {
     return history(id, new HistoryOptions());
   }
 
-  /** Iterates over the events of an order. */
+  /**
+   * Iterates over the events of an order. After the last one, {@link Pages#isComplete} is false if
+   * retention has removed some of them.
+   */
   public Pages<Event> history(String id, HistoryOptions options) {
     return Pages.history(loop, options.command("order.history").with("id", id));
   }

@@ -176,10 +176,20 @@ public final class Player {
     };
   }
 
+  private Map<String, Object> history(Fields q) {
+    HistoryOptions options = copy(q, new HistoryOptions(), "from_version", "descending");
+    Pages<Event> found = client.history(q.string("id"), options);
+    List<?> events = found.stream().map(Player::event).toList();
+    return map("events", events, "complete", found.isComplete());
+  }
+
   private Map<String, Object> block(Fields q) {
     return switch (q.string("do")) {
-      case "history" ->
-          Map.of("events", client.history(q.string("id")).stream().map(Player::event).toList());
+      case "history" -> history(q);
+      case "resource_history" -> {
+        Pages<ResourceChange> found = client.resourceHistory(q.string("kind"), q.string("name"));
+        yield map("count", found.toList().size(), "complete", found.isComplete());
+      }
       case "orders" -> {
         Pages<Order> found =
             client.orders(

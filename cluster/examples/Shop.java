@@ -120,15 +120,27 @@ public final class Shop {
     return showOrder(id);
   }
 
-  /**
-   * Records a payment under the provider's id. The provider repeats its message until it gets
-   * status 200. A repeat has no effect, unless it contradicts the order with that id: then a person
-   * must decide.
-   */
+  /** The provider repeats its message until it gets status 200, so a refusal becomes a report. */
   private void receivePayment(Payment payment) {
     if (payment == null || payment.id() == null || payment.currency() == null) {
       throw new JsonParseException("expected payment_id, cents and currency");
     }
+    try {
+      if (payment.cents() != 0) { // Otherwise the provider has only checked a card.
+        recordPayment(payment);
+      }
+    } catch (RefusedException e) {
+      String id = UUID.randomUUID().toString();
+      String report = "payment for " + payment.orderId() + ": " + e.code();
+      receiveReversal(new Reversal(id, payment.id(), payment.cents(), payment.currency(), report));
+    }
+  }
+
+  /**
+   * Records a payment under the provider's id. A repeat has no effect, unless it contradicts the
+   * order with that id: then a person must decide.
+   */
+  private void recordPayment(Payment payment) {
     Map<String, Object> values = new LinkedHashMap<>();
     values.put("cents", payment.cents());
     values.put("currency", payment.currency());
@@ -187,21 +199,30 @@ public final class Shop {
   /** Records a dispute, a failed refund or a failed capture, which waits for a person. */
   private void receiveReversal(Reversal reversal) {
     if (reversal == null
-        || Stream.of(reversal.id(), reversal.paymentId(), reversal.currency(), reversal.report())
+        || Stream.of(reversal.id(), reversal.currency(), reversal.report())
             .anyMatch(text -> text == null || text.isEmpty())) {
-      throw new JsonParseException("expected event_id, payment_id, cents, currency and report");
+      throw new JsonParseException("expected event_id, cents, currency and report");
     }
-    Map<String, Object> values =
-        Map.of(
-            "cents", Math.max(Math.abs(reversal.cents()), 1), // It may be 0 or negative.
-            "currency", reversal.currency(),
-            "conflicts_with", reversal.paymentId(),
-            "report", reversal.report());
+    String given = reversal.paymentId();
+    String paymentId = given == null || given.isEmpty() ? "unknown" : given;
+    Map<String, Object> values = new LinkedHashMap<>();
+    values.put("cents", Math.max(Math.abs(reversal.cents()), 1)); // It may be 0 or negative.
+    values.put("currency", reversal.currency());
+    values.put("conflicts_with", paymentId);
+    values.put("report", reversal.report());
+    values.put("suspends", findSale(paymentId));
     try {
       quorder.create("report-" + reversal.id(), "remittance", values);
     } catch (AlreadyExistsException expected) {
       // A redelivery.
     }
+  }
+
+  /** Returns the id of the unshipped sale with this payment, even a missed one, or null. */
+  private String findSale(String paymentId) {
+    ListOptions paid =
+        new ListOptions().states("PAID", "PACKING", "DEAD").match(Map.of("payment_id", paymentId));
+    return quorder.orders("purchase", paid).stream().map(Order::id).findFirst().orElse(null);
   }
 
   private boolean hasReport(String paymentId) {

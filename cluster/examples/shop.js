@@ -31,11 +31,22 @@ async function placeOrder(orderId, { customer_id, goods }) {
   return showOrder(orderId);
 }
 
+/** The provider repeats its message until it gets status 200, so a refused payment becomes a report. */
+async function receivePayment(payment) {
+  try {
+    if (payment.cents !== 0) await recordPayment(payment); // Otherwise the provider has only checked a card.
+  } catch (error) {
+    if (error.outcome !== 'refused') throw error;
+    const report = `payment for ${payment.order_id}: ${error.code}`;
+    await receiveReversal({ ...payment, event_id: randomUUID(), report });
+  }
+}
+
 /**
- * Records a payment under the provider's id. The provider repeats its message until it gets status 200.
- * A repeat has no effect, unless it contradicts the order with that id: then a person must decide.
+ * Records a payment under the provider's id. A repeat has no effect, unless it contradicts the order with
+ * that id: then a person must decide.
  */
-async function receivePayment({ payment_id, order_id = null, cents, currency }) {
+async function recordPayment({ payment_id, order_id = null, cents, currency }) {
   const values = { sale: order_id, cents, currency };
   try {
     const { replayed } = await q.create(payment_id, 'remittance', values, { requestId: 'webhook' });
@@ -71,14 +82,23 @@ async function receiveRefund({ payment_id, refund_id, cents }) {
 
 /** Records a dispute, a failed refund or a failed capture, which waits for a person. */
 async function receiveReversal({ payment_id, event_id, cents, currency, report }) {
-  if (!event_id || !payment_id || !report) throw new TypeError('expected event_id, payment_id and report');
+  if (!event_id || !report) throw new TypeError('expected event_id and report');
   if (!Number.isInteger(cents)) throw new TypeError('expected cents');
+  const conflicts_with = payment_id || 'unknown';
+  const suspends = await findSale(conflicts_with);
   try { // The amount may be 0 or negative.
-    const values = { cents: Math.max(Math.abs(cents), 1), currency, conflicts_with: payment_id, report };
+    const values = { cents: Math.max(Math.abs(cents), 1), currency, conflicts_with, report, suspends };
     await q.create(`report-${event_id}`, 'remittance', values);
   } catch (error) {
     if (!(error instanceof AlreadyExists)) throw error;
   }
+}
+
+/** Returns the id of the unshipped sale that has this payment, even if the payment was missed. */
+async function findSale(payment_id) {
+  const sales = q.list('purchase', { states: ['PAID', 'PACKING', 'DEAD'], match: { payment_id } });
+  for await (const { id } of sales) return id;
+  return null;
 }
 
 const WEBHOOKS = new Map([['/payments', receivePayment], ['/refunds', receiveRefund], ['/reversals', receiveReversal]]);

@@ -41,19 +41,29 @@ def place_order(order_id, body):
 
 
 def receive_payment(body):
-    """Records a payment under the provider's id. The provider repeats its message until it gets status 200.
-    A repeat has no effect, unless it contradicts the order with that id: then a person must decide."""
+    """The provider repeats its message until it gets status 200, so a refused payment becomes a report."""
+    try:
+        if body["cents"] != 0:  # Otherwise the provider has only checked a card.
+            record_payment(body)
+    except Refused as error:
+        receive_reversal(dict(body, event_id=uuid.uuid4(),
+                              report=f"payment for {body.get('order_id')}: {error.code}"))
+    return {}
+
+
+def record_payment(body):
+    """Records a payment under the provider's id. A repeat has no effect, unless it contradicts the order
+    with that id: then a person must decide."""
     payment_id = body["payment_id"]
     values = {"sale": body.get("order_id"), "cents": body["cents"], "currency": body["currency"]}
     with contextlib.suppress(AlreadyExists, RequestIdReused):
         if not q.create(payment_id, "remittance", values, request_id="webhook").replayed:
             apply(payment_id)
-            return {}
+            return
     known = q.get(payment_id)
     if (known.machine != "remittance" or known.state == "VOID" or known.attributes["cents"] != body["cents"]
             or known.attributes["currency"].upper() != str(body["currency"]).upper()):
         q.create(f"conflict-{uuid.uuid4()}", "remittance", values, conflicts_with=payment_id, report="payment")
-    return {}
 
 
 def receive_refund(body):
@@ -76,12 +86,16 @@ def receive_refund(body):
 
 def receive_reversal(body):
     """Records a dispute, a failed refund or a failed capture, which waits for a person."""
-    if not all(body[key] for key in ("event_id", "payment_id", "report")):
-        raise ValueError("expected event_id, payment_id and report")
+    if not all(body[key] for key in ("event_id", "report")):
+        raise ValueError("expected event_id and report")
+    payment_id = body.get("payment_id") or "unknown"
+    # Finds the sale even if its payment was missed.
+    sales = q.orders("purchase", states=["PAID", "PACKING", "DEAD"], match={"payment_id": payment_id})
     cents = max(abs(body["cents"]), 1)  # The amount may be 0 or negative.
     with contextlib.suppress(AlreadyExists):
         q.create(f"report-{body['event_id']}", "remittance", cents=cents, currency=body["currency"],
-                 conflicts_with=body["payment_id"], report=body["report"])
+                 conflicts_with=payment_id, report=body["report"],
+                 suspends=next((sale.id for sale in sales), None))
     return {}
 
 

@@ -420,7 +420,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "A payment waits for a decision in {{ $labels.state }}"
-          description: "The web UI and `quorderctl order list remittance --state {{ $labels.state }}` show the payments. Check the provider's records and the sales before you apply, refund or void one: see docs/recipes/payment-webhook.md."
+          description: "The web UI and `quorderctl order list remittance --state {{ $labels.state }}` show the payments. Check the provider's records and the sales before you apply, refund or void one: see docs/operate/runbooks/payments.md."
 
       - alert: QuorderFeedBehind
         expr: quorder_feed_lag_events > 100000

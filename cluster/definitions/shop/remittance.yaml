@@ -3,8 +3,10 @@
 # A payment that no sale accepts waits in DEAD, which raises an alert. It is refunded only if a person
 # decides so, or its sale is cancelled. docs/recipes/payment-webhook.md has the handlers and the workers.
 #
-# New in version 2: a report that the payment cannot record, such as a dispute or a failed refund, waits in
-# CONFLICT_DEAD and stops the parcel. Staff can reverse a refund, and refund an applied payment.
+# A report that the payment cannot record, such as a dispute or a failed refund, waits in CONFLICT_DEAD and
+# stops the parcel. docs/operate/runbooks/payments.md has the decisions.
+#
+# New in version 3: a report can name the sale that it stops, in case the payment is missing or unmatched.
 #
 # A sale accepts one payment, with the right amount and currency.
 #> put stock/mug 1
@@ -75,6 +77,13 @@
 #> e-1 create remittance {cents: 1985, currency: EUR, conflicts_with: p-1, report: dispute} -> CONFLICT_DEAD
 #> o-1 = SUSPENDED
 #
+# It also stops a sale whose payment an import has missed.
+#> put stock/mug 1
+#> o-1 create purchase {customer_id: c-1, goods: {mug: 1}, total_cents: 1999} -> PLACED
+#> o-1 pay {payment_id: p-1} -> PAID
+#> e-1 create remittance {cents: 1999, currency: EUR, conflicts_with: p-1, report: dispute, suspends: o-1} -> CONFLICT_DEAD
+#> o-1 = SUSPENDED
+#
 # A full return raises no alert. If its refund fails, a person decides again.
 #> put stock/mug 1
 #> o-1 create purchase {customer_id: c-1, goods: {mug: 1}, total_cents: 1999} -> PLACED
@@ -103,7 +112,7 @@
 #> p-1 reverse_refund {refund_id: r-1, refund_cents: 500} !! invalid_transition
 #> o-1 cancel -> CANCELLED
 machine: remittance
-version: 2
+version: 3
 description: A payment that a provider has reported
 initial: RECEIVED
 
@@ -120,6 +129,7 @@ attributes:
   reopened:       {type: boolean}                  # A failed refund has led back to DEAD.
   conflicts_with: {type: string, immutable: true, indexed: true}
   report:         {type: string, immutable: true}  # such as a dispute, or a failed refund
+  suspends:       {type: string, immutable: true}  # the sale that has the reported payment
 
 states:
   RECEIVED:      {timeout: {after: 10m, event: escalate}}
@@ -134,6 +144,10 @@ states:
 
 events:
   create:
+    - to: CONFLICT_DEAD
+      when: conflicts_with != nil and report != nil and suspends != nil
+      accepts: [sale, conflicts_with, report, suspends]
+      then: [{order: conflicts_with, event: hold, optional: true}, {order: suspends, event: suspend, optional: true}]
     - to: CONFLICT_DEAD
       when: conflicts_with != nil and report != nil
       accepts: [sale, conflicts_with, report]

@@ -168,6 +168,24 @@ class Shop:
             send("report-e-1", "void")
             send("p-late", "refund")
 
+    def check_unusual_webhooks(self):
+        """A card check is ignored, and the others become reports. One stops a sale without a remittance."""
+        with self.cluster.client(self.rng) as client:
+            client.call("resource.put", kind="stock", name="tea", capacity=1)
+            client.call("order.create", id="o-old", machine="purchase",
+                        attributes={"customer_id": "c", "goods": {"tea": 1}, "total_cents": 450})
+            client.call("order.amend", id="o-old", state="DEAD", attributes={"payment_id": "p-missed"},
+                        reason="imported")
+            self.pay("card", "p-check", cents=0)
+            self.pay("o-old", "p-negative", cents=-1)
+            dispute = {"cents": 450, "currency": "EUR", "report": "dispute"}
+            self.report("/reversals", event_id="e-2", **dispute)
+            self.report("/reversals", event_id="e-3", payment_id="p-missed", **dispute)
+            reports = client.call("order.list", machine="remittance", state="CONFLICT_DEAD")["orders"]
+            named = {one["attributes"]["conflicts_with"] for one in reports}
+            self.assertEqual(named & {"p-check", "p-negative", "unknown"}, {"p-negative", "unknown"})
+            self.assertEqual(client.call("order.get", id="o-old")["state"], "SUSPENDED")
+
     def counts(self, machine):
         with self.cluster.client(self.rng) as client:
             states = client.call("order.count", machine=machine)["states"]
@@ -201,6 +219,7 @@ class Shop:
         with self.cluster.client(self.rng) as client:
             stock = client.call("resource.get", kind="stock", names=["mug"])["resources"][0]
         self.assertEqual((stock["capacity"], stock["held"]), (0, 0))
+        self.check_unusual_webhooks()
 
     def check_events(self, node, orders):
         steps = collections.defaultdict(list)

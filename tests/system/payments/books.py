@@ -31,7 +31,7 @@ class Report:
 class Books:
     def __init__(self):
         self.payments, self.refunds, self.reports = {}, [], []
-        self.failed = set()  # The ids of refunds.
+        self.pending, self.failed = set(), set()  # The ids of refunds. One that is in both was cancelled.
         self.keys = {}  # The idempotency key of each refund.
         self.disputes = {}  # The open ones, by payment id.
         self.returned = set()  # The payments of goods that have come back.
@@ -50,6 +50,11 @@ class Books:
         self.refunds.append((payment_id, f"r-{len(self.refunds)}", cents))
         self.keys[self.refunds[-1][1]] = key
         return self.refunds[-1]
+
+    def status(self, refund_id):
+        if refund_id in self.failed:
+            return "canceled" if refund_id in self.pending else "failed"
+        return "pending" if refund_id in self.pending else "succeeded"
 
     def report(self, payment, kind, subject, cents):
         self.reports.append(Report(f"e-{len(self.reports)}", payment.id, kind, subject, cents))
@@ -82,8 +87,7 @@ class Books:
         (folder / "payments.csv").write_text("id,sale,cents,currency,Status\n" + "".join(rows))
         rows = [f"{payment},{prefix}{refund},{cents},{status}\n" for payment, refund, cents in self.refunds
                 if self.payments[payment] in payments
-                for prefix, status in (("failed-", "Failed"),
-                                       ("", "Failed" if refund in self.failed else "Succeeded"))]
+                for prefix, status in (("failed-", "Failed"), ("", self.status(refund).title()))]
         (folder / "refunds.csv").write_text("id,RefundId,refund_cents,Status\n" + "".join(rows))
 
     def write_reports(self, folder, first=0):

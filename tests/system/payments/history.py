@@ -54,11 +54,38 @@ class History(shop.Shop):
         payment = self.rng.choice(self.payments()[-15:])
         if payment.remainder > 0 and payment.id not in self.books.disputes:
             cents = self.rng.choice([payment.remainder, self.rng.randint(1, payment.remainder)])
-            self.unreported.append(self.books.refund(payment.id, cents))
+            self.unreported.append(self.refund(payment.id, cents))
+
+    def refund(self, payment_id, cents, key=None):
+        """Half of the refunds stay pending, until they succeed or are cancelled."""
+        refund = self.books.refund(payment_id, cents, key)
+        if refund and self.rng.random() < 0.5:
+            self.books.pending.add(refund[1])
+        return refund
+
+    def end_pending_refund(self):
+        pending = [refund for refund in self.books.refunds if self.books.status(refund[1]) == "pending"]
+        for refund in self.rng.sample(pending, min(1, len(pending))):
+            if self.rng.random() < 0.5:
+                self.books.pending.remove(refund[1])
+                self.unreported.append(refund)
+            else:
+                self.delayed.append(self.books.fail_refund(*refund))
+
+    def report_early(self):
+        """A dispute or a refund overtakes the webhook of a new payment, which must then pay no sale."""
+        self.check_out()
+        payment = self.books.charge(self.sales[-1])
+        if self.rng.random() < 0.5:
+            self.deliver_report(self.books.dispute(payment))
+        else:
+            self.deliver_refund(self.refund(payment.id, self.rng.choice([500, payment.cents])))
+        self.deliver(payment)
+        self.assertEqual(self.q.get(payment.sale).state, "PLACED")
 
     def reverse_at_provider(self):
         """Fails a refund or a capture, or opens or closes a dispute. The report may overtake others."""
-        books, payment = self.books, self.rng.choice(self.payments()[-15:])
+        books, payment = self.books, self.rng.choice([self.missed, *self.payments()[-15:]])
         refund = self.rng.choice(books.refunds[-8:])
         kind = self.rng.choice(["refund"] * 3 + ["dispute"] * 2 + ["won", "lost", "capture"])
         if kind == "refund" and refund[1] not in books.failed:
@@ -87,7 +114,7 @@ class History(shop.Shop):
         """No worker can allow for a report that it cannot know. Its own refunds may stay unreported."""
         self.catch_up()
         waiting, count = self.reported(), len(self.books.refunds)
-        super().work()
+        super().work(self.refund)
         self.assertFalse(waiting & {refund[0] for refund in self.books.refunds[count:]})
         jobs = collections.Counter(job.attributes["payment_id"]
                                    for job in self.q.orders("refund", states=["DUE", "PAYING", "DEAD"]))
@@ -109,10 +136,17 @@ class History(shop.Shop):
         self.assertNotIn(sale.id, self.books.shipped)
         self.books.shipped[sale.id] = sale.attributes["payment_id"]
 
+    def check_may_ship(self, payment):
+        """If the import has missed the payment, only a report from a webhook stops its sale."""
+        is_missed = payment is self.missed
+        for report in self.reports(payment):
+            self.assertTrue(is_missed and not report.startswith("report-"), f"reported: {payment}, {report}")
+        unknown = {refund[0] for refund in self.unreported} | {report.payment for report in self.delayed}
+        self.assertTrue(payment.remainder > 0 or payment.id in unknown or is_missed, f"refunded: {payment}")
+
     def pack(self):
         for sale in self.pick("purchase", "PACKING"):
-            if sale.attributes["payment_id"] in self.reported():  # Only a missed payment cannot stop it.
-                self.assertNotIn(sale.attributes["payment_id"], self.orders("remittance", state="APPLIED"))
+            self.check_may_ship(self.books.payments[sale.attributes["payment_id"]])
             self.ship(sale)
         for sale in self.pick("purchase", "PAID"):
             self.q.send(sale.id, "pack")
@@ -142,12 +176,12 @@ class History(shop.Shop):
                 self.catch_up()
                 self.settle_reports(payment)
         for sale in self.pick("purchase", "SUSPENDED"):
-            order = self.q.get(sale.attributes["payment_id"])
-            if order.state == "APPLIED" and order.id not in self.reported():
+            paid_by = sale.attributes["payment_id"]
+            if paid_by not in self.reported() and self.q.get(paid_by).state == "APPLIED":
                 self.resume(sale.id)
 
     def decide(self):
-        """Follows the recipe's tables."""
+        """Follows the runbook's tables."""
         for order in self.pick("remittance", "REFUNDED_DEAD"):
             sales = (self.archive | self.orders("purchase")).values()
             if all(sale.attributes.get("payment_id") != order.id for sale in sales):
@@ -175,7 +209,7 @@ class History(shop.Shop):
         """Without staff, only reports get decisions."""
         weights = {self.check_out: 7, self.pay: 10, self.redeliver: 5, self.load_file: 1, self.work: 3,
                    self.refund_at_provider: 3, self.pack: 4, self.cancel: 2, self.reverse_at_provider: 4,
-                   self.decide_on_reports: 3}
+                   self.decide_on_reports: 3, self.end_pending_refund: 2, self.report_early: 1}
         if has_staff:
             weights |= {self.decide: 4, self.undo_something: 1, self.take_back: 1}
         for step in self.rng.choices(list(weights), list(weights.values()), k=steps):

@@ -2,8 +2,8 @@
 Goal: every payment ends up applied, refunded or waiting, and none is refunded twice. No customer gets both
 goods and money without an alert, and each difference from the provider's books has a waiting order.
 Method: random customers, staff and faults act on a shop that follows the manual, through an import, a restore
-and retention. The provider and the warehouse keep their own books. A handler that refunds on refusal fails,
-and so does that of release 0.8.0.
+and retention. Refunds stay pending, fail or are cancelled, and reports overtake their payments. The provider
+and the warehouse keep their own books. A handler that refunds on refusal fails, and so does that of 0.8.0.
 """
 
 import contextlib
@@ -79,6 +79,12 @@ class ReleasedHandler(History):
     def decide_on_reports(self):
         """No report waits."""
 
+    def report_early(self):
+        """That recipe loses an early report."""
+
+    def check_may_ship(self, payment):
+        """Only the books may show the difference."""
+
     def test_the_books_show_a_difference(self):
         with self.assertRaisesRegex(AssertionError, "unnoticed difference"):
             for _ in range(10):
@@ -102,7 +108,10 @@ class DirectHandler(History):
     def refund_at_provider(self):
         """Omitted, so that each loss is the handler's own."""
 
-    reverse_at_provider = take_back = decide_on_reports = refund_at_provider
+    reverse_at_provider = take_back = decide_on_reports = report_early = refund_at_provider
+
+    def check_may_ship(self, payment):
+        """Only the books may show the loss."""
 
     def work(self):
         for refund in self.q.take("refund", "DUE", "take", limit=100):

@@ -1,7 +1,7 @@
 """
 Goal: a dispute, a failed refund, a failed capture or a refused refund stops the parcel and the refunds, and
 staff can then correct the books. No sequence of events breaks the invariants of a reversal.
-Method: cause each report, and follow the recipe's tables. Search the definitions with `explore`.
+Method: cause each report, and follow the runbook's tables. Search the definitions with `explore`.
 """
 
 import json
@@ -9,6 +9,8 @@ import pathlib
 import re
 import tempfile
 import unittest
+
+import quorder
 
 import harness
 from system.payments import shop
@@ -27,6 +29,9 @@ FLOW = ["put stock/mug 1",
         "p-1 record_refund {refund_id: r-1, refund_cents: 1} -> APPLIED",
         *(f"never {rule}" for rule in RULES),
         f"explore {harness.scale(5000, 5000, 200_000)} allow-traps"]
+# The decimal places of amounts in the providers' APIs.
+DECIMALS = {"Stripe": {"ISK": 2, "UGX": 2, "MGA": 0, "HUF": 2, "JPY": 0},
+            "Adyen": {"CLP": 2, "ISK": 2, "CVE": 0, "IDR": 0, "KWD": 3}}
 
 
 class Search(unittest.TestCase):
@@ -190,6 +195,89 @@ class Reports(shop.Shop):
         self.handlers.on_payment(self.q, payment.id, payment.sale, 19, "EUR")
         self.expect(payment, "APPLIED", "SUSPENDED", 0)
 
+    def check_pending_refund_that_is_cancelled(self):
+        payment = self.paid("pending")
+        refund = self.books.refund(payment.id, 1999)
+        self.books.pending.add(refund[1])
+        self.deliver_refund(refund)
+        self.assertEqual(self.q.get(payment.sale).state, "SUSPENDED")
+        self.q.send(payment.sale, "cancel")
+        self.expect(payment, "REFUNDED", "CANCELLED", 1999)
+        self.deliver_twice(self.books.fail_refund(*refund))
+        self.settle_reports(payment)
+        self.deliver_refund(refund)
+        self.expect(payment, "DEAD", "CANCELLED", 0)
+
+    def check_dispute_that_a_refund_settles(self):
+        """Staff record the refund before its webhook arrives, or after."""
+        for is_early in True, False:
+            payment = self.paid(f"claim-{is_early}")
+            self.handlers.on_reversal(self.q, payment.id, payment.sale, 500, "EUR", "dispute")
+            refund = self.books.refund(payment.id, 500)
+            if not is_early:
+                self.deliver_refund(refund)
+            self.q.send(payment.id, "record_refund", refund_id=refund[1], refund_cents=500)
+            self.q.send(f"report-{payment.sale}", "void")
+            self.deliver_refund(refund)
+            self.q.send(payment.sale, "cancel")
+            self.expect(payment, "REFUNDING", "CANCELLED", 1999)
+
+    def check_dispute_of_a_missed_payment(self):
+        """The payment is missing, or a redelivery has left it unmatched."""
+        for is_delivered in False, True:
+            payment = self.sell(f"missed-{is_delivered}")
+            self.q.send(payment.sale, "pay", payment_id=payment.id)
+            if is_delivered:
+                self.deliver(payment)
+            self.deliver_twice(self.books.dispute(payment))
+            self.expect(payment, "DEAD", "SUSPENDED", 0)
+            self.deliver_twice(self.books.close_dispute(payment, "won"))
+            self.settle_reports(payment)
+            self.q.send(payment.id, "dismiss_as_booked", sale=payment.sale)
+            self.resume(payment.sale)
+            self.deliver_twice(self.books.reports[-2])
+            self.expect(payment, "APPLIED", "PAID", 0)
+
+    def check_webhooks_that_cannot_be_recorded(self):
+        handlers, known = self.handlers, self.orders("remittance").keys()
+        handlers.on_payment(self.q, "card-check", "save-card", 0, "EUR")
+        self.assertEqual(self.orders("remittance").keys(), known)
+        webhooks = [(handlers.on_payment, "negative", "s", -1, "EUR"),
+                    (handlers.on_payment, None, "s", 1, "EUR"),
+                    (handlers.on_payment, "x" * 200, "s", 1, "EUR"),
+                    (handlers.on_payment, "bare", "s", None, None),
+                    (handlers.on_refund, None, "orphan", 1),
+                    (handlers.on_refund, "p-0", "zero", 0),
+                    (handlers.on_refund, "p-0", None, 1),
+                    (handlers.on_reversal, None, "second", 1, "EUR", "lost"),
+                    (handlers.on_reversal, "", None, None, None, "lost")]
+        for handler, *values in webhooks:
+            handler(self.q, *values)
+        added = [order.state for key, order in self.orders("remittance").items() if key not in known]
+        self.assertEqual(added, ["CONFLICT_DEAD"] * len(webhooks))
+
+    def check_webhooks_that_cannot_be_stored(self):
+        """The handler raises an exception, so that the provider retries."""
+        self.call("access.put", name="reader", may=["read"], tokens=[shop.digest("reader")])
+        with quorder.Client(self.cluster.address(1), token="reader", timeout=harness.HANG) as q:
+            self.assertRaises(quorder.Forbidden, self.handlers.on_payment, q, "new", "s", 1, "EUR")
+            self.assertRaises(quorder.Forbidden, self.handlers.on_refund, q, "p-0", "new", 1)
+            self.assertRaises(quorder.Forbidden, self.handlers.on_reversal, q, "p-0", "new", 1, "EUR", "lost")
+
+    def check_minor_units(self):
+        """A converted webhook agrees with a file that has 500 whole units."""
+        for provider, decimals in DECIMALS.items():
+            for currency, digits in decimals.items():
+                payment, cents = f"{provider}-{currency}", 500 * 10 ** digits
+                if currency in shop.providers_of("divide by 100")[provider]:
+                    cents //= 100
+                if currency in shop.providers_of("multiply by 100")[provider]:
+                    cents *= 100
+                (self.folder / "units.csv").write_text(f"id,Amount,currency\n{payment},500,{currency}\n")
+                self.shell("quorderctl order send units.csv -m remittance --event create "
+                           "--map 'Amount*money=cents'", "shop")
+                self.assertEqual(self.q.get(payment).attributes["cents"], cents, payment)
+
     def test_reports(self):
         self.check_won_dispute()
         self.check_lost_dispute_of_a_cancelled_sale()
@@ -202,4 +290,10 @@ class Reports(shop.Shop):
         self.check_early_refund()
         self.check_refund_of_an_ended_payment()
         self.check_contradiction()
+        self.check_pending_refund_that_is_cancelled()
+        self.check_dispute_that_a_refund_settles()
+        self.check_dispute_of_a_missed_payment()
+        self.check_webhooks_that_cannot_be_recorded()
+        self.check_webhooks_that_cannot_be_stored()
+        self.check_minor_units()
         self.check_refund_that_was_undone()  # Last, because a file then refuses its row.

@@ -20,9 +20,20 @@ RECIPE = (harness.ROOT / "docs/recipes/payment-webhook.md").read_text()
 RUNBOOK = (harness.ROOT / "docs/operate/runbooks/lost-writes.md").read_text()
 (RECREATE, LOAD_PAYMENTS, LOAD_REFUNDS, LOAD_REPORTS, CANCEL_UNPAID, APPLY, ESCALATE, SHIP, CANCEL,
  SET_CAPACITY, AMEND_SHIPPED) = (block for _, block in blocks_of(RUNBOOK))
-(UNDO_OPTIONS,) = re.findall(r"`(--event apply .*?)`", RECIPE)
+DECISIONS = (harness.ROOT / "docs/operate/runbooks/payments.md").read_text()
+(UNDO_OPTIONS,) = re.findall(r"`(--event apply .*?)`", DECISIONS)
 CART = {"customer_id": "c-7", "goods": {"mug": 1}, "total_cents": PRICE[0]}
 MUGS = 10_000
+
+
+def providers_of(row):
+    """Returns the cells of a row in the recipe's table, by provider."""
+    cells = re.search(rf"(?m)^\| {re.escape(row)}.*", RECIPE)[0].split("|")[2:-1]
+    return dict(zip(("Stripe", "Adyen", "PayPal"), cells, strict=True))
+
+
+def is_routed(status, handler):
+    return f"`{status}`" in providers_of(f"`{handler}`")["Stripe"]
 
 
 def handlers_of(source):
@@ -91,10 +102,14 @@ class Shop(Restoring):
         self.handlers.on_payment(self.q, payment.id, payment.sale, payment.cents, payment.currency)
 
     def deliver_refund(self, refund):
-        self.handlers.on_refund(self.q, *refund)
+        """A late webhook has the status from before a failure."""
+        if is_routed("pending" if refund[1] in self.books.pending else "succeeded", "on_refund"):
+            self.handlers.on_refund(self.q, *refund)
 
     def deliver_report(self, report):
         """The reported amount of a dispute differs, as after a change of the exchange rate."""
+        if report.kind == "refund" and not is_routed(self.books.status(report.subject), "on_reversal"):
+            return
         cents = report.cents + (14 if report.subject.startswith("d-") else 0)
         self.handlers.on_reversal(self.q, report.payment, report.id, cents, "EUR",
                                   f"{report.kind} {report.subject}")
@@ -103,7 +118,7 @@ class Shop(Restoring):
         return self.orders("remittance", state="CONFLICT_DEAD", match={"conflicts_with": payment.id})
 
     def record_reports(self, payment):
-        """Follows the recipe's table for each report that the provider lists for the payment."""
+        """Follows the runbook's table for each report that the provider lists for the payment."""
         for report in self.books.reports:
             if report.payment == payment.id and report.kind not in ("dispute", "won"):
                 values = {"refund_id": report.subject, "refund_cents": report.cents}
@@ -130,9 +145,9 @@ class Shop(Restoring):
                for payment, refund, _ in self.books.refunds):
             self.shell(LOAD_REFUNDS, token)
 
-    def work(self):
+    def work(self, call_provider=None):
         self.handlers.apply_payments(self.q)
-        self.handlers.pay_refunds(self.q, self.books.refund)
+        self.handlers.pay_refunds(self.q, call_provider or self.books.refund)
 
     def expect(self, payment, *expected):
         """Repeats the webhook and the files, and runs the workers. Then compares the states of the payment

@@ -1,6 +1,6 @@
 """
 Goal: a shop with either earlier payment design can switch without losing a payment, and its files still work.
-Method: trade with version 2 of `purchase`, or version 1 of `remittance`, and run the commands of the
+Method: trade with version 2 of `purchase`, or version 1 or 2 of `remittance`, and run the commands of the
 changelog.
 """
 
@@ -58,7 +58,9 @@ class WithoutReports(OldShop):
 
         (self.folder / "definitions").symlink_to(harness.ROOT / "cluster/definitions")
         *uploads, migrate = TO_REPORTS.replace("quorderctl", "quorderctl --secret-file secret").splitlines()
-        self.shell("\n".join(uploads))
+        self.shell("\n".join(uploads[:-1]))
+        self.root("machine", "put", harness.definition("remittance@2"), "--accept=effect")  # As of 0.9.0.
+        self.shell(uploads[-1])
         self.expect(old, "REFUNDING", "CANCELLED", 1999)
         self.expect(old, "REFUNDED", "CANCELLED", 1999)
         self.q.send(queued.sale, "cancel")
@@ -66,7 +68,7 @@ class WithoutReports(OldShop):
 
         self.shell(migrate)
         self.handlers = shop.Shop.handlers
-        self.assertEqual({order.machine_version for order in self.q.orders("remittance")}, {2})
+        self.assertEqual({order.machine_version for order in self.q.orders("remittance")}, {3})
         self.deliver_report(self.books.dispute(paid))
         self.expect(paid, "APPLIED", "SUSPENDED", 0)
         self.expect(queued, "REFUNDED", "CANCELLED", 1999)
@@ -74,6 +76,18 @@ class WithoutReports(OldShop):
         self.settle_reports(refunded)
         self.q.send(refunded.id, "refund")
         self.expect(refunded, "REFUNDING", "CANCELLED", 1999)
+
+
+class WithoutSuspends(OldShop):
+    machines = (*(shop.DEFINITIONS[name] for name in ("notice", "purchase", "refund")),
+                harness.definition("remittance@2").read_text())
+
+    def test_live_payments_need_no_migration(self):
+        payment = self.sell("old")
+        self.deliver(payment)
+        self.root("machine", "put", harness.ROOT / "cluster/definitions/shop/remittance.yaml")
+        self.deliver_report(self.books.dispute(payment))
+        self.expect(payment, "APPLIED", "SUSPENDED", 0)
 
 
 class Direct(OldShop):

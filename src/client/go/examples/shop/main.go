@@ -6,6 +6,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -93,19 +94,34 @@ func (s shop) webhook(receive func(context.Context, report) error) http.HandlerF
 			return nil, errSignature
 		}
 		var message report
-		if json.Unmarshal(body, &message) != nil || message.PaymentID == "" {
-			return nil, fmt.Errorf("%w: it needs payment_id", errInvalid)
+		if err := json.Unmarshal(body, &message); err != nil {
+			return nil, fmt.Errorf("%w: %w", errInvalid, err)
 		}
 		return struct{}{}, receive(r.Context(), message)
 	})
 }
 
-// receivePayment records a payment under the provider's id. A repeat has no effect, unless it
-// contradicts the order with that id: then a person must decide.
+// receivePayment records a payment, or a report if the payment is refused.
 func (s shop) receivePayment(ctx context.Context, r report) error {
-	if r.Currency == "" {
-		return fmt.Errorf("%w: it needs currency", errInvalid)
+	if r.PaymentID == "" || r.Currency == "" {
+		return fmt.Errorf("%w: it needs payment_id and currency", errInvalid)
 	}
+	if r.Cents == 0 {
+		return nil // The provider has only checked a card.
+	}
+	err := s.recordPayment(ctx, r)
+	e, ok := errors.AsType[*quorder.Error](err)
+	if !ok || e.Outcome != quorder.ErrRefused {
+		return err
+	}
+	r.EventID = fmt.Sprintf("%x", rand.Uint64())
+	r.Report = fmt.Sprintf("payment for %s: %s", r.OrderID, string(e.Code))
+	return s.receiveReversal(ctx, r)
+}
+
+// recordPayment records a payment under the provider's id. A repeat has no effect, unless it
+// contradicts the order with that id: then a person must decide.
+func (s shop) recordPayment(ctx context.Context, r report) error {
 	values := quorder.Attributes{"cents": r.Cents, "currency": r.Currency}
 	if r.OrderID != "" {
 		values["sale"] = r.OrderID
@@ -131,8 +147,8 @@ func (s shop) receivePayment(ctx context.Context, r report) error {
 }
 
 func (s shop) receiveRefund(ctx context.Context, r report) error {
-	if r.RefundID == "" {
-		return fmt.Errorf("%w: it needs refund_id", errInvalid)
+	if r.PaymentID == "" || r.RefundID == "" {
+		return fmt.Errorf("%w: it needs payment_id and refund_id", errInvalid)
 	}
 	err := s.recordRefund(ctx, r)
 	e, ok := errors.AsType[*quorder.Error](err)
@@ -168,7 +184,16 @@ func (s shop) receiveReversal(ctx context.Context, r report) error {
 		return fmt.Errorf("%w: it needs event_id, currency and report", errInvalid)
 	}
 	cents := max(r.Cents, -r.Cents, 1) // The amount may be 0 or negative.
-	values := quorder.Attributes{"cents": cents, "currency": r.Currency, "conflicts_with": r.PaymentID, "report": r.Report}
+	paymentID := cmp.Or(r.PaymentID, "unknown")
+	values := quorder.Attributes{"cents": cents, "currency": r.Currency, "conflicts_with": paymentID, "report": r.Report}
+	// Finds the sale even if its payment was missed.
+	match := quorder.WithMatch(quorder.Attributes{"payment_id": paymentID})
+	for sale, err := range s.q.Orders(ctx, "purchase", quorder.WithStates("PAID", "PACKING", "DEAD"), match) {
+		if err != nil {
+			return err
+		}
+		values["suspends"] = sale.ID
+	}
 	_, err := s.q.Create(ctx, "report-"+r.EventID, "remittance", values)
 	if errors.Is(err, quorder.ErrAlreadyExists) {
 		return nil

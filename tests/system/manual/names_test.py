@@ -26,7 +26,7 @@ DIRECTORIES = ("/dev/", "/etc/", "/opt/", "/proc/", "/run/", "/srv/", "/tmp/", "
 # Names that belong to other software.
 FOREIGN = {"/v1/traces", "--volumes", "--immutable", "--size-only",
            "add_subdirectory", "commit_delay", "content_type", "current_date", "find_package",
-           "https_proxy", "kubernetes_sd_configs", "relabel_configs", "user_id"}
+           "https_proxy", "kubernetes_sd_configs", "relabel_configs", "requires_action", "user_id"}
 # Options of earlier releases, which the upgrade steps name.
 REMOVED = {"later_epoch", "--migration", "--run", "--to-version", "--value"}
 # Names that a program derives from an example.

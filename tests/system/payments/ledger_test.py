@@ -30,6 +30,12 @@ def on_payment(q, payment_id, sale, cents, currency):
 
 
 class Ledger(Reconciliation):
+    def deliver_refund(self, refund):
+        """A webhook must count at once. Otherwise only the next file would stop the sale."""
+        super().deliver_refund(refund)
+        payment, report = self.call("order.get_many", ids=[refund[0], f"report-{refund[1]}"])["orders"]
+        self.assertTrue(report or refund[1] in payment["attributes"].get("refund_ids", []), refund)
+
     def set_retention(self, increment, keep):
         for name in "purchase", "remittance":
             source = re.sub(r"(?m)(?<=^version: )\d+", lambda old: str(int(old[0]) + increment),

@@ -180,7 +180,7 @@ class World:
         self.supplied: Numbers = {}
         # For each machine that has had `forget`: the period, and a shorter one with the time of its start.
         self.periods: dict[str, tuple[int, int, int]] = {}
-        self.replays: dict[tuple[str, str], tuple[str, dict[str, object]]] = {}
+        self.replays: dict[tuple[str, str], tuple[dict, dict[str, object]]] = {}
 
     def add(self, machine: Machine) -> None:
         """Adds a definition. The first definition that uses a kind of resource decides whether that kind has
@@ -465,7 +465,7 @@ class World:
             pending.pop(place, None)
             if at is not None:
                 pause = SECOND if by_timer and timeout.at is not None else 0
-                pending[place] = min(max(at, 1), INT_MAX), self.now + pause
+                pending[place] = min(at, INT_MAX), self.now + pause
         return self.with_pending(order, pending)
 
     def with_pending(self, order: Order, pending: dict[int, tuple[int, int]]) -> Order:
@@ -651,7 +651,7 @@ class World:
         for event in self.events:
             if event["id"] == order.id:
                 event["attributes"] = without(event["attributes"])
-                event["actor"] = None if "cause" in event else event["actor"]
+                event["actor"] = "timer" if event["actor"] == "timer" else None
         self.seq += 1
         self.orders[order.id] = replace(order, version=order.version + 1, seq=self.seq, forgotten=True,
                                         updated_at=self.now, attributes=without(order.attributes))

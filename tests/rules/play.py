@@ -60,7 +60,7 @@ def operation_of(words: Line) -> Operation:
                      words.get("actor"), words.get("expect_version"), words.get("expect_state"))
 
 
-def content(line: Line) -> object:
+def content(line: Line) -> Line:
     return {key: value for key, value in line.items() if key != "request_id"}
 
 
@@ -74,9 +74,15 @@ def replay(world: World, line: Line) -> Optional[list[dict[str, object]]]:
     known = world.replays.get((line["operations"][0]["id"], line["request_id"]))
     if known is None:
         return None
-    if known[0] != repr(content(line)) and not world.orders[line["operations"][0]["id"]].forgotten:
-        raise Refused("request_id_reused", seq=known[1]["seq"])
-    return [{**known[1], "replayed": True}]
+    first, result = known
+    order = world.orders[line["operations"][0]["id"]]
+    if repr(first) != repr(content(line)) and not order.forgotten:
+        raise Refused("request_id_reused", seq=result["seq"])
+    # The documentation does not mention that an erasure also removes a personal value from the receipt.
+    if order.forgotten and any(order.machine.attributes[name].personal
+                               for name in first["operations"][0].get("first_of", ())):
+        result = {**result, "chosen": None}
+    return [{**result, "replayed": True}]
 
 
 def group(world: World, line: Line) -> object:
@@ -85,7 +91,7 @@ def group(world: World, line: Line) -> object:
     done = [receipt(one) for one in world.group([operation_of(one) for one in line["operations"]])]
     if "request_id" in line:
         key = line["operations"][0]["id"], line["request_id"]
-        world.replays[key] = (repr(content(line)), done[0])
+        world.replays[key] = (content(line), done[0])
     return done
 
 

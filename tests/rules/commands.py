@@ -4,6 +4,7 @@ for resources and unique values. Each command is a line for stage.c, which execu
 from random import Random
 from typing import Any, Optional
 
+from calendars import CYCLE, DAY, clock_changes
 from definitions import DURATIONS, MOODS, TEXTS
 from expressions import duration
 from machines import Entry, Machine
@@ -53,6 +54,8 @@ class Sender:
             return self.linked(machine, name) or pick(SPELLINGS if chance(0.1) else TEXTS)
         if kind in ("integer", "number") and self.huge and chance(self.hostile / 3):
             return pick([2**63 - 1, -2**63, 2**53 + 1, 2**62])
+        if kind == "timestamp" and machine.calendars and chance(0.7):
+            return self.near_clock_change(machine)
         if kind == "timestamp":
             return self.world.now + pick([-1, 1, 1]) * (duration(pick(DURATIONS)) or 0)
         if kind == "counts":
@@ -72,6 +75,14 @@ class Sender:
             "number": [0, 1, 2, 0.5, 1.5, 3.0, 1e300],
             "map": [{}, [], {"city": "Graz"}, {"b": [1, 2.5], "a": None}]}
         return pick(few[kind])
+
+    def near_clock_change(self, machine: Machine) -> int:
+        """Returns a time from which a calendar function often crosses or hits a change of the clocks."""
+        pick = self.random.choice
+        year = pick([1945, 2011, 2026, 2026, 2100])
+        changes = clock_changes(pick(list(machine.calendars.values())).zone, year) or [self.world.now]
+        time = pick(changes) + pick([-1, 0, 1]) * DAY + pick([-2, -1, 0, 1, 2]) * DAY // 48 + pick([0, 0, -1])
+        return time + (self.random.randint(-729, 729) * CYCLE if self.huge and self.chance(0.1) else 0)
 
     def linked(self, machine: Machine, name: str) -> Optional[str]:
         """If the machine sends events to the order whose id is in attribute `name`, returns the id of an

@@ -10,6 +10,7 @@ from typing import Any, Optional
 
 import yaml  # type: ignore[import]
 
+from calendars import WEEKDAYS
 from expressions import WORDS
 
 Words = dict[str, Any]
@@ -27,6 +28,12 @@ MOODS = ["CALM", "WILD", "LOST"]
 TEXTS = ["d-1", "d-2", "d-3"]  # There are few values, so that orders compete for them.
 KINDS = {"driver": "string", "seat": "string", "room": "list", "stock": "counts", "cash": "counts"}
 DURATIONS = ["1s", "7s", "90s", "5m", "1h", "2d"]
+# These zones change their clocks at midnight, by half an hour, by a whole day, or on irregular dates.
+ZONES = ["UTC", "Europe/Berlin", "America/New_York", "America/Santiago", "Australia/Lord_Howe",
+         "Pacific/Apia", "Africa/Casablanca"]
+# Most dates are near the start of a scene, or near a change of the clocks.
+HOLIDAYS = ["2011-12-30", "2025-12-30", "2025-12-31", "2026-01-01", "2026-01-02", "2026-01-05", "2026-03-09",
+            "2026-03-30", "2026-04-06", "2026-10-23"]
 NUMERIC = ("integer", "timestamp")
 SIGNS = ["=", "!=", "<", "<=", ">", ">="]
 
@@ -44,6 +51,7 @@ class Draft:
     events: dict[str, dict[str, list[Words]]] = field(default_factory=dict)
     creation: list[Words] = field(default_factory=list)
     forget: Optional[str] = None
+    calendars: dict[str, Words] = field(default_factory=dict)
 
     def of_type(self, *types: str) -> list[str]:
         return [name for name, words in self.attributes.items() if words["type"] in types]
@@ -88,6 +96,8 @@ class Maker:
         return pick(constants) if constants else pick(own) if own else "nil"
 
     def sum(self, draft: Draft, kind: str) -> str:
+        if kind == "timestamp" and draft.calendars and self.chance(0.7):
+            return self.local_time(draft)
         if self.chance(0.3) and (calculated := self.calculation(draft, kind)):
             return calculated
         text = self.term(draft, kind)
@@ -124,6 +134,18 @@ class Maker:
         choices += [f"({one} + 1) / {other}"] if other != "0" else []
         choices += [f"sum({one})" for one in [*counts, *amounts, product] if one]
         return pick(choices + [f"size({one})" for one in [*counts, *amounts, *lists]])
+
+    def local_time(self, draft: Draft) -> str:
+        """Returns a call of a function with a calendar."""
+        pick = self.random.choice
+        time = self.local_time(draft) if self.chance(0.2) else \
+            pick([*map(spoken, draft.of_type("timestamp"))] * 3 + ["now"])
+        number = pick([*map(spoken, draft.of_type("integer")), "0", "1", "-1"])
+        function, n = pick([("add_days", number), ("add_months", number),
+                            ("add_open_days", pick([0, 0, 1, -1, 3, -2, pick([366, -366])])),
+                            ("at_time", pick(["00:00", "02:00", "02:30", "23:59", f"{number} * 1h"]))])
+        by_enum = draft.attributes.get("mood", {}).get("required") and self.chance(0.6)
+        return f"{function}({time}, {n}, {'mood' if by_enum else pick(MOODS)})"
 
     def membership(self, draft: Draft, name: str, kind: str) -> str:
         if kind == "list":
@@ -191,9 +213,23 @@ class Maker:
                 words[side] = self.random.choice([0, 1, 2] if side == "min" else [3, 4, 10])
         return words
 
+    def add_calendars(self, draft: Draft) -> None:
+        """Names the calendars after the values of the enum, so that a required `mood` can select one."""
+        for name in MOODS:
+            draft.calendars[name] = {"zone": self.random.choice(ZONES)}
+            if closed := self.some(list(WEEKDAYS), 3) + self.some(HOLIDAYS, 8):
+                draft.calendars[name]["closed"] = closed
+        draft.attributes["seen_at"] = {"type": "timestamp", "required": True}
+        draft.attributes["due_at"] = {"type": "timestamp"}
+        if self.chance(0.6):
+            draft.attributes["mood"] = {"type": "enum", "values": MOODS, "required": True}
+
     def skeleton(self, name: str, new: bool) -> Draft:
         draft = Draft(name, new)
         pool = [item for item in POOL if new or POOL[item] not in ("counts", "amounts")]
+        if new and self.chance(0.25):
+            self.add_calendars(draft)
+            pool = [item for item in pool if item not in draft.attributes]
         for item in self.random.sample(pool, self.random.randint(2, 11)):
             draft.attributes[item] = self.attribute(draft, POOL[item])
             if item in PERSONAL:
@@ -236,6 +272,8 @@ class Maker:
                     continue
                 if text != "nil" or free:
                     found[name] = text
+        if draft.calendars and self.chance(0.7):
+            found["due_at"] = self.local_time(draft)
         return found
 
     def entry(self, draft: Draft, start: str, end: str, timer: bool) -> Words:
@@ -438,6 +476,17 @@ class Maker:
                     own = {*words.get("has", []), *entry.get("set", {})}
                     target["has"] = [one for one in target["has"] if one in own]
 
+    def almanac(self) -> str:
+        """Returns the source of a machine that only computes many local times in its creation."""
+        draft = Draft("almanac", True, {"count": {"type": "integer"}}, states={"A": {}, "B": {"final": True}},
+                      events={"stop": {"A": [{"to": "B"}]}})
+        self.add_calendars(draft)
+        del draft.attributes["due_at"]
+        times = {f"time{place}": self.local_time(draft) for place in range(16)}
+        draft.attributes |= dict.fromkeys(times, {"type": "timestamp"})
+        draft.creation.append({"set": times})
+        return render(draft, 1)
+
     def scene(self, names: list[str], new: bool, version: int = 1) -> list[str]:
         """Returns the sources of machines that send events to each other."""
         drafts = [self.skeleton(name, new) for name in names]
@@ -483,6 +532,8 @@ def render(draft: Draft, version: int) -> str:
     tree: Words = {"machine": draft.name, "version": version, "initial": "A"}
     if draft.forget:
         tree["forget"] = draft.forget
+    if draft.calendars:
+        tree["calendars"] = draft.calendars
     if draft.attributes:
         tree["attributes"] = draft.attributes
     if draft.resources:

@@ -1,20 +1,21 @@
 """Parses and evaluates expressions. Written from the documentation of the language only."""
 
-import calendar
-import datetime
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Optional, Union
 
 import msgpack
+
+from calendars import Calendar, add_months
 
 INT_MIN, INT_MAX = -2**63, 2**63 - 1
 NAMES_MAX = 2048  # In counts and amounts.
 VALUE_MAX = 65535  # Bytes of a computed map, as MessagePack.
 UNITS = {"ms": 1000, "s": 10**6, "m": 60 * 10**6, "h": 3600 * 10**6, "d": 86400 * 10**6}
 WORDS = ("now", "id", "actor", "true", "false", "nil", "not", "and", "or")
-CALCULATIONS = ("+", "-", "*", "/", "min", "max", "sum", "size", "add_months")
+CALCULATIONS = ("+", "-", "*", "/", "min", "max", "sum", "size", "add_months", "add_days", "add_open_days",
+                "at_time")
 
 TOKEN = re.compile(r'\s*(?:"(?P<text>[^"]*)"|`(?P<quoted>[^`]*)`|(?P<run>[A-Za-z0-9_.:-]+)'
                    r'|(?P<sign><=|>=|!=|[-+*/=<>(),\[\]]))')
@@ -54,6 +55,7 @@ class Pair:
     sign: str
     left: "Node"
     right: "Node"
+    calendar: Optional["Node"] = None  # The third argument of a function.
 
 
 Node = Union[Value, Name, Word, Pair]
@@ -124,12 +126,12 @@ class Reader:
         return left
 
     def call(self, function: str) -> Node:
-        first = self.either()
-        call = Pair(function, first, self.either()) if self.taken("sign", ",") else \
-            Pair(function, Value(None), first)
+        arguments = [self.either()]
+        while self.taken("sign", ","):
+            arguments.append(self.either())
         if not self.taken("sign", ")"):
             raise ValueError("a bracket is open")
-        return call
+        return Pair(function, *arguments) if arguments[1:] else Pair(function, Value(None), *arguments)
 
     def operand(self) -> Node:
         kind, text = self.tokens.pop(0)
@@ -152,7 +154,9 @@ class Reader:
             return Value(int(text))
         if (length := duration(text)) is not None:
             return Value(length)
-        return Value(text)  # A value of an enum.
+        if clock := re.fullmatch(r"(\d\d):(\d\d)", text):
+            return Value(int(clock[1]) * UNITS["h"] + int(clock[2]) * UNITS["m"])
+        return Value(text)  # A value of an enum, or the name of a calendar.
 
 
 def read(text: str, attributes: Mapping[str, str]) -> Node:
@@ -171,6 +175,7 @@ class Scope:
     now: int
     id: str
     actor: Optional[str]
+    calendars: Mapping[str, Calendar] = field(default_factory=dict)
 
     def value(self, node: Node) -> object:
         """Returns the value of an expression, or None if it has no value."""
@@ -183,6 +188,8 @@ class Scope:
             if found is None:
                 return {"integer": 0, "counts": {}, "amounts": {}}.get(self.types[node.name])
             return found
+        if node.calendar is not None:
+            return self.local_time(node)
         if self.is_amounts(node):
             left, right = self.value(node.left), self.value(node.right)
             swaps = isinstance(right, dict) and not self.is_amounts(node.right)
@@ -192,6 +199,12 @@ class Scope:
         if node.sign in CALCULATIONS:
             return calculate(node.sign, self.value(node.left), self.value(node.right))
         return self.holds(node)
+
+    def local_time(self, node: Pair) -> Optional[int]:
+        time, n, name = map(self.value, (node.left, node.right, node.calendar))
+        if time is None or n is None or name is None:
+            return None
+        return checked_integer(self.calendars[name].call(node.sign, time, n))
 
     def is_amounts(self, node: Node) -> bool:
         if isinstance(node, Pair):
@@ -223,17 +236,14 @@ class Scope:
 def named(node: Node) -> frozenset[str]:
     """Returns the attributes in an expression."""
     if isinstance(node, Pair):
-        return named(node.left) | named(node.right)
+        return named(node.left) | named(node.right) | named(node.calendar or Value(None))
     return frozenset([node.name] if isinstance(node, Name) else [])
 
 
-def add_months(time: int, months: int) -> int:
-    """Python's dates end in the year 9999, so whole cycles of 400 years are added separately."""
-    cycle = 146097 * UNITS["d"]
-    start = datetime.date(1970, 1, 1) + datetime.timedelta(days=time % cycle // UNITS["d"])
-    year, month = divmod(12 * start.year + start.month - 1 + months % 4800, 12)
-    end = datetime.date(year, month + 1, min(start.day, calendar.monthrange(year, month + 1)[1]))
-    return time + (end - start).days * UNITS["d"] + months // 4800 * cycle
+def checked_integer(result: int) -> int:
+    if not INT_MIN <= result <= INT_MAX:
+        raise Unfit("min" if result < 0 else "max")
+    return result
 
 
 def checked_map(result: dict[str, int]) -> dict[str, int]:
@@ -258,12 +268,9 @@ def calculate(sign: str, left: object, right: object) -> object:
     if sign == "/" and right == 0:
         raise Unfit("max")
     if sign == "add_months":
-        result = add_months(left, right)
-    else:
-        result = left * right if sign == "*" else abs(left) // abs(right) * (1 if left * right > 0 else -1)
-    if not INT_MIN <= result <= INT_MAX:
-        raise Unfit("min" if result < 0 else "max")
-    return result
+        return checked_integer(add_months(left, right))
+    return checked_integer(left * right if sign == "*" else
+                           abs(left) // abs(right) * (1 if left * right > 0 else -1))
 
 
 def per_line(sign: str, left: object, right: object) -> object:
@@ -293,10 +300,7 @@ def add(left: object, right: object, sign: int) -> object:
     if left is None or right is None:
         return None
     if isinstance(left, int) and isinstance(right, int):
-        total = left + sign * right
-        if not INT_MIN <= total <= INT_MAX:
-            raise Unfit("min" if total < 0 else "max")
-        return total
+        return checked_integer(left + sign * right)
     assert isinstance(left, dict) and isinstance(right, dict)
     counts = {name: left.get(name, 0) + sign * right.get(name, 0) for name in sorted({*left, *right})}
     if any(count < 0 for count in counts.values()):

@@ -7,6 +7,7 @@ from typing import Any, Optional, Union
 import yaml  # type: ignore[import]
 
 import expressions
+from calendars import Calendar
 from expressions import Node
 
 NEW_TOP = {"resources"}
@@ -89,6 +90,7 @@ class Machine:
     creation: list[Entry] = field(default_factory=list)
     types: dict[str, str] = field(default_factory=dict)
     forget: Optional[int] = None
+    calendars: dict[str, Calendar] = field(default_factory=dict)
 
     def kind_type(self, kind: str) -> str:
         return self.types[self.resources[kind]]
@@ -171,7 +173,9 @@ def read(source: str) -> Machine:
               for name, words in tree["states"].items()}
     machine = Machine(tree["machine"], int(tree["version"]), tree["initial"], attributes,
                       tree.get("resources", {}), states, uses_new_words(tree), types=types,
-                      forget=expressions.duration(tree.get("forget", "")))
+                      forget=expressions.duration(tree.get("forget", "")),
+                      calendars={name: Calendar(words["zone"], listed(words.get("closed")))
+                                 for name, words in tree.get("calendars", {}).items()})
     for name, event in tree["events"].items():
         for words in event if isinstance(event, list) else [event]:
             if name == "create":

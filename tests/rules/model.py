@@ -394,7 +394,7 @@ class World:
         else:
             check_brought(machine, held, brought, order is None)
         seen = {name: value for name, value in {**held, **brought}.items() if value is not None}
-        scope = Scope(machine.types, seen, self.now, operation.id, operation.actor)
+        scope = Scope(machine.types, seen, self.now, operation.id, operation.actor, machine.calendars)
         return brought, scope, find_entry(entries, scope, order, operation.event)
 
     def decide(self, order: Optional[Order], machine: Machine, entries: list[Entry],

@@ -72,6 +72,19 @@ events:
          for line in large_order(f"o-{place}", *shape))])
 
 
+def almanac(random: Random) -> Scene:
+    """Returns a scene with hundreds of local times, because other scenes rarely hit a skipped hour."""
+    scene = Scene([Maker(random, 0.0).almanac()], [])
+    sender = Sender(random, world_of(scene.sources), hostile=0)
+    [machine] = sender.world.machines["almanac"]
+    for place in range(SCENE_COMMANDS // 3):
+        attributes = {name: sender.value(machine, name) for name in ("seen_at", "count", "mood")
+                      if name in machine.attributes}
+        scene.lines.append({"do": "group", "operations": [
+            {"id": f"o-{place}", "machine": "almanac", "attributes": attributes}]})
+    return scene
+
+
 class Run:
     def __init__(self, stage: Stage) -> None:
         self.stage = stage
@@ -96,6 +109,8 @@ class Run:
 
     def scene(self, seed: int) -> Scene:
         random = Random(seed)
+        if seed % 10 == 0:
+            return almanac(random)
         sources = self.sources(random)
         world = world_of(sources)
         sender = Sender(random, world)

@@ -31,6 +31,7 @@
 #include "common/hash.h"
 #include "common/level.h"
 #include "machine/match.h"
+#include "machine/zones.h"
 #include "rehearsal/rehearsal.h"
 #include "store/index.h"
 #include "store/resource.h"
@@ -645,7 +646,7 @@ do_compile(const json_t *line)
 {
     struct buf compiled = {0};
     struct machine_error error;
-    bool well = machine_compile(text_of(line, "source"), &compiled, &error) == QO_OK;
+    bool well = zones_compile_local(text_of(line, "source"), &compiled, &error) == QO_OK;
     buf_free(&compiled);
     return well ? json_object() : show_refusal(&error);
 }

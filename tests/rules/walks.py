@@ -91,7 +91,8 @@ class Walker(World):
     def holds(self, order: Order, state: str, where: str) -> bool:
         if state:
             return order.state == state
-        scope = expressions.Scope(order.machine.types, order.attributes, self.now, order.id, None)
+        scope = expressions.Scope(order.machine.types, order.attributes, self.now, order.id, None,
+                                  order.machine.calendars)
         if where not in self.parsed:
             self.parsed[where] = expressions.read(where, order.machine.types)
         try:

@@ -73,9 +73,10 @@ read_closed(struct draft *draft, struct pair closed, struct definition_calendar 
         } else if (item->kind == NODE_TEXT && parse_holiday(item, &days[count])) {
             count++;
         } else {
-            (void)DRAFT_ERROR(draft, item,
-                              "this is no day: write a date such as 2027-12-25, or one of mon, "
-                              "tue, wed, thu, fri, sat and sun");
+            (void)DRAFT_ERROR(
+                draft, item,
+                "invalid day: write a date from 1970 on, such as 2027-12-25, or one of "
+                "mon, tue, wed, thu, fri, sat and sun");
         }
     }
     if (calendar->closed_weekdays == CALENDAR_ALL_WEEKDAYS) {

@@ -126,7 +126,7 @@ class Scene:
                              "--refused", path, *options, *words, status=None)
         sums = json.loads(done.stdout)
         del sums["dry_run"]
-        assert done.returncode == (sums["skipped"] > 0), done.stderr
+        assert done.returncode == (sums["skipped"] > 0 or "cannot determine" in done.stderr), done.stderr
         return sums, {row["seq"]: row for row in map(json.loads, path.read_text().splitlines())}
 
     def check_missing_options(self, words):

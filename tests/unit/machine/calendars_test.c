@@ -211,10 +211,13 @@ static void
 keeps_the_rules_outside_the_checksum(void **state)
 {
     (void)state;
-    static const char *const wrong[] = {
-        "Test/City 1 - 0\n",      "Test/Town 1 - 0",     "Test/Town 1 - 0 5=0 5=0\n",
-        "Test/Town 1 - 93601\n",  "Test/Town 1 A0B 0\n", "Test/Town 1 A0B,M13.1.0,J1 0\n",
-        BERLIN "Test/Zoo 1 - 0\n"};
+    static const char *const wrong[] = {"Test/City 1 - 0\n",
+                                        "Test/Town 1 - 0",
+                                        "Test/Town 1 - 0 5=0 5=0\n",
+                                        "Test/Town 1 - 93601\n",
+                                        "Test/Town 1 A0B 0\n",
+                                        "Test/Town 1 A0B,M13.1.0,J1 0\n",
+                                        "Test/Town 1 - 0\nTest/Zoo 1 - 0\n"};
     struct machine *pure = open_text("pure", HEAD);
     struct machine *stored = zones_open_stored(
         bytes_text(WITH("{X: {closed: [2027-01-04, sun, 2027-01-04, sat], zone: Test/Town}}")),

@@ -25,13 +25,16 @@ export function isRejected(error) {
   return error instanceof InputError || error.body.applied === false;
 }
 
+/* Returns the error with which `send` of confirmChange() explains why nothing has changed. */
+export const refusal = (detail) => new Problem(409, { detail, applied: false });
+
 export function focusRejected(form, error) {
   (error.control ?? form.elements.namedItem(controlName(error.body.attribute)))?.focus?.();
 }
 
 /* Shows a dialog and calls `send(attributes, headers, form)` after the confirmation. See fieldsEditor() for `fields`,
  * `values` and `attributes`. `form` has the fields even if another dialog has opened since. `warn` gets the same arguments
- * first. If it returns a warning, that needs another confirmation. */
+ * first. If it returns a warning, that needs another confirmation. Returns the editor of the fields. */
 export function confirmChange({ title, text, fields, values, verb, warn, send }) {
   const key = newRequestId();
   const problem = problemElement();
@@ -58,4 +61,5 @@ export function confirmChange({ title, text, fields, values, verb, warn, send })
     }
     button.disabled = false;
   };
+  return editor;
 }

@@ -10,7 +10,7 @@ import { can, rights } from '../../base/rights.js';
 import { showError } from '../../components/alerts.js';
 import { $, element } from '../../components/dom.js';
 import { replaceContent, replaceItems } from '../../components/focus.js';
-import { confirmChange } from '../../components/forms/changes.js';
+import { confirmChange, refusal } from '../../components/forms/changes.js';
 import { fieldToJson } from '../../components/forms/fields.js';
 import { linkTo, stateOf } from '../../components/links.js';
 import { expandableRows, labelledCell, showNote, tableCell } from '../../components/tables.js';
@@ -80,14 +80,21 @@ function holdersList(holders, held, buttons) {
 
 function confirmCapacity(kind, one) {
   const field = { name: 'capacity', type: 'integer', own: true };
+  let expected = one.capacity;
   confirmChange({
     title: `Set the capacity of ${one.name}?`,
-    text: `The number that exists, including the ${number(one.held)} in use. It is ${number(one.capacity)} now.`,
+    text: `The number that exists, including the ${number(one.held)} in use. It was ${number(one.capacity)} when you opened this form.`,
     fields: [{ attribute: field, needed: true, text: String(one.capacity) }],
     verb: 'Set capacity',
     send: async (_, headers, form) => {
+      const capacity = fieldToJson(field, form.elements.capacity.value);
       await callGateway(`/resources/${path(kind, one.name)}`, { method: 'PUT', headers: { 'Content-Type': 'application/json' },
-        body: `{"capacity":${fieldToJson(field, form.elements.capacity.value)},"expect_capacity":${one.capacity}}` });
+        body: `{"capacity":${capacity},"expect_capacity":${expected}}` }).catch((error) => {
+        if (error.body?.code !== 'version_conflict') throw error;
+        expected = error.body.capacity;
+        // An earlier attempt, whose response was lost, may have set this number.
+        if (String(expected) !== capacity) throw refusal(`Nothing was set: the capacity has changed to ${number(expected)} in the meantime. Check your number, and set it again.`);
+      });
       await drawResources();
     },
   });

@@ -132,12 +132,14 @@ const readPending = (kind, name) => JSON.parse(sessionStorage.getItem(pendingNam
 
 /* Sends a booking. If it throws and readPending() still returns the booking, the outcome is unknown. */
 async function sendBooking(kind, name, booking) {
-  const { id, sort, pieces, reason } = booking;
+  const { id, sort, pieces, reason, capacity } = booking;
+  // A count replaces the capacity, so it would undo a shipment that the user has not seen.
+  const expected = sort === 'counted' && capacity && { expect_capacity: { [kind]: { [name]: BigInt(capacity) } } };
   const isRepeat = readPending(kind, name) !== null;
   sessionStorage.setItem(pendingName(kind, name), JSON.stringify(booking));
   try {
     await callGateway('/orders', { method: 'POST', headers: { 'Idempotency-Key': id, ...changeHeaders() },
-      body: JSON.stringify({ id, machine: STOCK_MACHINE, reason, attributes: { [sort]: { [name]: BigInt(pieces) } } }, printExact) });
+      body: JSON.stringify({ id, machine: STOCK_MACHINE, reason, attributes: { [sort]: { [name]: BigInt(pieces) } }, ...expected }, printExact) });
   } catch (error) {
     // Only the machine's refusal shows that an earlier attempt had no effect either.
     const isRefused = error.body?.applied === false && (!isRepeat || [400, 409, 422].includes(error.status));
@@ -149,6 +151,7 @@ async function sendBooking(kind, name, booking) {
 
 function describeBookingError({ body, message }) {
   if (body.code === 'insufficient') return `Nothing was booked: the capacity is only ${number(body.available)}. If that is wrong, book a count.`;
+  if (body.code === 'version_conflict') return `Nothing was booked: the capacity has changed to ${number(body.capacity)} in the meantime. Check your count, and book it again.`;
   if (body.needs === 'role') return `Nothing was booked: this needs the role “${body.roles.join('” or “')}”. Ask an administrator for it.`;
   return `Nothing was booked: ${message}`;
 }
@@ -180,9 +183,14 @@ async function showBooking(kind, name) {
   const problem = element('p', { role: 'alert' });
   const button = element('button', { className: 'main' });
   const fields = bookingFields(bookingsOf(outline, kind), readPending(kind, name));
-  const form = showDialog(`Book ${name}`, element('p', { className: 'soft' }, `The capacity is ${number(one.capacity)}, and orders hold ${number(one.held)}.`),
-    ...fields, problem, closeButtons(button));
+  const summary = element('p', { className: 'soft' }, `The capacity is ${number(one.capacity)}, and orders hold ${number(one.held)}.`);
+  const form = showDialog(`Book ${name}`, summary, ...fields, problem, closeButtons(button));
+  let { capacity } = one; // The last one that the form has shown.
   const showOutcome = (error) => {
+    if (error?.body.code === 'version_conflict') {
+      ({ capacity } = error.body);
+      summary.textContent = `The capacity is ${number(capacity)}.`;
+    }
     const isUnknown = readPending(kind, name) !== null;
     for (const field of fields) field.lastChild.disabled = isUnknown;
     Object.assign(button, { disabled: false, textContent: isUnknown ? 'Send again' : 'Book' });
@@ -198,7 +206,7 @@ async function showBooking(kind, name) {
     try {
       await sendBooking(kind, name, readPending(kind, name)
         ?? { id: `${BOOKINGS[sort.value].title.toLowerCase()}-${newRequestId().slice(0, 16)}`,
-          sort: sort.value, pieces: pieces.value, reason: reason.value });
+          sort: sort.value, pieces: pieces.value, reason: reason.value, capacity: String(capacity) });
     } catch (error) {
       if (!(error instanceof Problem)) throw error;
       showOutcome(error);

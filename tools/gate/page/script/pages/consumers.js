@@ -9,6 +9,7 @@ import { $, dateElement, element, timeElement } from '../components/dom.js';
 import { replaceItems } from '../components/focus.js';
 import { confirmChange } from '../components/forms/changes.js';
 import { linkTo } from '../components/links.js';
+import { clearNotices, showNotice } from '../components/notices.js';
 import { expandableRows, labelledCell, showNote, tableCell } from '../components/tables.js';
 
 export const PARKED_ROWS = 50; // The maximum number of failed events that are shown for a consumer.
@@ -53,7 +54,12 @@ function describeConsumer(one) {
 }
 
 async function changeConsumer(name, verb, body) {
-  await callGateway(`/consumers/${path(name)}/${verb}`, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) });
+  clearNotices(); // That of an earlier action would seem to describe this one.
+  const result = await callGateway(`/consumers/${path(name)}/${verb}`, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) });
+  if (result.count === 0) {
+    showNotice(element('b', {}, 'Nothing was done.'), body.seqs ? ` Event ${body.seqs[0]} is no longer a failed event of “${name}”: it was delivered or skipped in the meantime.`
+      : ` “${name}” has no failed events any more: they were delivered or skipped in the meantime.`);
+  }
   await pollView();
 }
 

@@ -325,7 +325,7 @@ class Refund(page.PageTest):
                                 ("", [])):
             self.open(f"#sale//west-0{query}", "Forget", width=390)
             self.assertCountEqual(self.texts("[name=scope] option"),
-                                  ["Only this order", "All with email a@example.com", *searched])
+                                  ["Select", "Only this order", "All with email a@example.com", *searched])
         self.select("[name=scope]", "1")
         self.see("type the number of orders (2)", "#ask")
         self.enter("#ask [name=reason]", "request 17")

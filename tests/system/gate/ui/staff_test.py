@@ -159,6 +159,7 @@ class Staff(page.PageTest):
         self.open("#shop//ended?match=customer=eva", "support")
         self.see("Forget person", "#detail")
         self.click("#forget")
+        self.select("#ask [name=scope]", "0")
         self.see("Will be erased now in 1 ended order: phone.", "#ask")
         self.select("#ask [name=scope]", "1")
         self.see("Will wait: 1 live order. live (PLACED)", "#ask")

@@ -14,6 +14,9 @@ export function findable(outline) {
   return [...searchable(outline).filter(({ name }) => !old.some((one) => one.name === name)), ...old];
 }
 
+/* Returns the characters of a string that a loose index compares. */
+export const looseForm = (text) => text.toLowerCase().replace(/[^\p{L}\p{N}]/gu, '');
+
 export const sortable = (outline) => findable(outline).filter(({ indexed, type }) => indexed && (type === 'timestamp' || type === 'integer'));
 
 /* Reports whether the text can be a value of the attribute. The gateway rejects a search for a value of the wrong

@@ -1,9 +1,9 @@
 // The dialog that forgets a person. It shows the result of a dry run, and after the confirmation the real result.
 
 import { chosen } from '../../base/address.js';
-import { attributeOf, findable, searchable } from '../../base/attributes.js';
+import { attributeOf, findable, looseForm, searchable } from '../../base/attributes.js';
 import { count, describeValue, number } from '../../base/format.js';
-import { Problem, callGateway, changeHeaders } from '../../base/gateway.js';
+import { Problem, callGateway, changeHeaders, path } from '../../base/gateway.js';
 import { formatValue } from '../../base/json.js';
 import { machines, storedName, storedValue } from '../../base/machines.js';
 import { closeButtons, isInOpenDialog, problemElement, showDialog, showProblem } from '../../components/dialog.js';
@@ -16,24 +16,37 @@ const NAMED_ORDERS_MAX = 10;    // The maximum number of orders that the dialog 
 
 /* Reports whether the list is filtered by this value of the attribute. */
 function isSearched({ name, loose }, value) {
-  const plain = (text) => (loose ? text.toLowerCase().replace(/[^\p{L}\p{N}]/gu, '') : text);
+  const plain = (text) => (loose ? looseForm(text) : text);
   return Boolean(chosen.match?.startsWith(`${name}=`)) && plain(chosen.match.slice(name.length + 1)) === plain(String(value));
 }
 
 /* Returns the choices of the dialog: the order alone, or all orders that share a personal or searched value with it.
- * Other values, such as a seller, may be shared by the orders of many persons. */
+ * Other values, such as a seller, may be shared by the orders of many persons, and an amount never identifies one. */
 function forgetScopes(order, outline) {
   const { id, machine } = order;
   const latest = findable(machines.get(machine)?.outline);
   const own = searchable(outline).filter(({ name }) => !latest.some((one) => storedName(order, one.name) === name));
+  const isMarked = (one, mark) => one[mark] || attributeOf(outline, storedName(order, one.name))?.[mark];
   const shared = [...latest, ...own].map((attribute) => ({ ...attribute, value: storedValue(order, attribute.name) }))
     .filter(({ type, value }) => (type === 'string' || type === 'integer') && value !== null)
-    .filter((one) => one.personal || attributeOf(outline, storedName(order, one.name))?.personal || isSearched(one, one.value));
+    .filter((one) => !isMarked(one, 'money') && (isMarked(one, 'personal') || isSearched(one, one.value)));
   return [{ label: 'Only this order', selects: { id } }, ...shared.map(({ name, indexed, value }) => (
-    { label: `All ${indexed ? '' : 'live orders '}with ${name} ${value}`, selects: { machine, match: { [name]: value } } }))];
+    { label: `All ${indexed ? '' : 'live orders '}with ${name} ${value}`, selects: { machine, match: { [name]: value } }, indexed }))];
 }
 
-const noneForgotten = () => ({ forgotten: 0, waiting: 0, erased: [], personal: [], waiting_orders: [], selected: [], spellings: [] });
+/* Returns a warning for each value of `scopes` that other orders have too. The opened order must still have its values. */
+async function describeOthers(scopes) {
+  const warnings = await Promise.all(scopes.filter(({ indexed }) => indexed).map(async ({ selects: { machine, match } }) => {
+    const [[name, value]] = Object.entries(match);
+    const { total, complete } = await callGateway(`/machines/${path(machine)}/counts?${new URLSearchParams({ match: `${name}=${value}` })}`)
+      .catch((error) => (error.status === 400 ? { complete: false } : Promise.reject(error))); // The index may have another type by now.
+    const others = total > 1 ? `${complete === false ? 'at least ' : ''}${count(total - 1, 'other order')}` : complete === false && 'any other orders';
+    return others && `This does not erase ${others} with ${name} ${value}.`;
+  }));
+  return warnings.filter(Boolean);
+}
+
+const noneForgotten = () => ({ forgotten: 0, waiting: 0, erased: [], personal: [], waiting_orders: [], selected: [], spellings: [], others: [] });
 
 /* Calls order.forget page by page, and adds the results to `sum`, which stays valid if a call fails. Returns false if a
  * dry run has found too many orders. */
@@ -62,7 +75,7 @@ function spellingChoices(spellings, onchange) {
 }
 
 /* Describes the result of a dry run, or of the real call if `isDone`. */
-function describeForgetting({ forgotten, waiting, erased, personal, waiting_orders: live, selected, spellings }, isDone) {
+function describeForgetting({ forgotten, waiting, erased, personal, waiting_orders: live, selected, spellings, others }, isDone) {
   if (spellings.length > 0) return [describeSelected(selected)];
   if (forgotten + waiting === 0) return [element('p', {}, 'No order matches, so nothing is erased.')];
   const named = live.slice(0, NAMED_ORDERS_MAX).map(({ id, state }) => `${id} (${state})`).join(', ');
@@ -71,10 +84,11 @@ function describeForgetting({ forgotten, waiting, erased, personal, waiting_orde
     personal.length === 0 && element('p', { className: 'warn' }, 'The definition marks no attribute as personal, so all attributes remain.'),
     forgotten > 0 && element('p', {}, element('b', {}, `${isDone ? 'Erased' : 'Will be erased now'} in ${count(forgotten, 'ended order')}: `),
       erased.length > 0 ? `${erased.join(', ')}. This includes the history, with its actors and reasons.`
-        : 'no attribute, only the actors and reasons in the history.'),
+        : `only the actors and reasons in the history.${personal.length > 0 ? ' The personal attributes were erased before, or never set.' : ''}`),
     waiting > 0 && element('p', {}, element('b', { className: 'warn' }, `${isDone ? 'Not erased yet' : 'Will wait'}: ${count(waiting, 'live order')}. `),
       `${named}${waiting > NAMED_ORDERS_MAX ? ' and others' : ''}. A live order keeps all its data until it ends in a final state.`,
       personal.length > 0 && ` Then these attributes are erased: ${personal.join(', ')}.`),
+    ...others.map((text) => element('p', { className: 'say warn' }, text)),
     element('p', { className: 'soft small' }, 'Other attributes, ids, orders of other machines, and copies outside Quorder remain. Repeat this for each machine that has the person’s data.'),
   ].filter(Boolean);
 }
@@ -102,7 +116,9 @@ async function previewForgetting(dialog) {
   problem.hidden = true;
   preview.replaceChildren(element('p', { className: 'soft' }, 'Checking what would be erased…'));
   try {
-    const isComplete = await forgetOrders({ ...forgetSelection(dialog), reason: 'dry run', dry_run: true }, sum);
+    const selects = forgetSelection(dialog);
+    const isComplete = await forgetOrders({ ...selects, reason: 'dry run', dry_run: true }, sum);
+    if (selects.id) sum.others = await describeOthers(dialog.scopes);
     if (sum !== dialog.latest) return;
     if (sum.spellings.length > 0) choices.replaceChildren(...spellingChoices(sum.spellings, () => previewForgetting(dialog)));
     preview.replaceChildren(...(isComplete ? describeForgetting(sum, false)
@@ -116,20 +132,34 @@ async function previewForgetting(dialog) {
   }
 }
 
+/* A retry does not report the data that an earlier attempt has erased, so this adds it from the dry run. */
+function addEarlierAttempts(sum, previewed) {
+  sum.forgotten = Math.max(sum.forgotten, previewed.forgotten + previewed.waiting - sum.waiting);
+  for (const key of ['erased', 'personal']) sum[key] = [...new Set([...previewed[key], ...sum[key]])];
+}
+
+function describeOutcome({ waiting, erased, others }, id) {
+  if (waiting === 0 && others.length > 0) return `Only order ${id} was forgotten`;
+  return `${waiting > 0 ? 'Not completely forgotten yet' : erased.length > 0 ? 'Forgotten' : 'No attribute was erased'}: the person of order ${id}`;
+}
+
 async function sendForgetting(dialog) {
-  const { scope, reason, typed, problem, button } = dialog;
-  const sum = noneForgotten();
-  for (const control of [button, scope, typed]) control.disabled = true;
+  const { scope, choices, reason, typed, problem, button, latest: previewed } = dialog;
+  const sum = { ...noneForgotten(), others: previewed.others };
+  const selectors = [scope, ...choices.querySelectorAll('input')];
+  for (const control of [button, typed, ...selectors]) control.disabled = true;
   try {
     await forgetOrders({ ...forgetSelection(dialog), reason: reason.value }, sum);
-    const outcome = sum.waiting > 0 ? 'Not completely forgotten yet' : sum.erased.length > 0 ? 'Forgotten' : 'No attribute was erased';
-    const title = `${outcome}: the person of order ${dialog.id}`;
+    if (dialog.mayHaveErased) addEarlierAttempts(sum, previewed);
+    const title = describeOutcome(sum, dialog.id);
     if (isInOpenDialog(button)) showDialog(title, element('div', { className: 'whole', role: 'status' }, ...describeForgetting(sum, true)), closeButtons());
     else showNotice(element('b', {}, title), ...describeForgetting(sum, true));
   } catch (error) {
     const done = sum.forgotten + sum.waiting > 0 ? ` So far: ${count(sum.forgotten, 'order')} forgotten, ${number(sum.waiting)} waiting.` : '';
     showProblem(problem, `${isRejected(error) ? error.message : 'The outcome is unknown. Try again; a retry is safe.'}${done}`);
-    for (const control of [button, scope, typed]) control.disabled = false;
+    dialog.mayHaveErased ||= !isRejected(error) || done !== '';
+    // Another dry run would no longer find the erased orders, so the selection stays fixed.
+    for (const control of [button, typed, ...(dialog.mayHaveErased ? [] : selectors)]) control.disabled = false;
   }
   dialog.onErased();
 }
@@ -137,14 +167,15 @@ async function sendForgetting(dialog) {
 /* Calls `onErased` after each attempt, because a failed one may have erased some orders. */
 export function confirmForgetting(order, outline, onErased) {
   const scopes = forgetScopes(order, outline);
-  const scope = element('select', { name: 'scope' }, ...scopes.map(({ label }, place) => element('option', { value: String(place) }, label)));
+  const scope = element('select', { name: 'scope', required: true }, element('option', { value: '', disabled: true, selected: true }, 'Select'),
+    ...scopes.map(({ label }, place) => element('option', { value: String(place) }, label)));
   const reason = element('input', { name: 'reason', required: true, autocomplete: 'off' });
   const typed = element('input', { name: 'orders', inputMode: 'numeric', autocomplete: 'off' });
   const choices = element('div', { className: 'whole' });
   const preview = element('div', { className: 'whole', role: 'status' });
   const problem = problemElement();
   const button = element('button', { className: 'main danger' }, 'Forget');
-  const dialog = { id: order.id, scopes, scope, reason, typed, choices, preview, problem, button, onErased };
+  const dialog = { id: order.id, scopes, scope, reason, typed, choices, preview, problem, button, onErased, mayHaveErased: false };
   const form = showDialog(`Forget the person of order ${order.id}?`, element('p', { className: 'soft' }, 'This erases personal data, and cannot be undone.'),
     element('label', {}, element('span', {}, `Orders of “${order.machine}”`), scope),
     element('p', { className: 'soft small', hidden: scopes.length > 1 || searchable(outline).length === 0 },
@@ -159,5 +190,5 @@ export function confirmForgetting(order, outline, onErased) {
     event.preventDefault();
     sendForgetting(dialog);
   };
-  previewForgetting(dialog);
+  expectOrders(dialog, 0);
 }

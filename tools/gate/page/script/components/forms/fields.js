@@ -68,8 +68,9 @@ function fieldEditor(field, currency) {
   return { nodes: [label], read };
 }
 
-/* Returns { node, read } for all fields. `values` are the order's attributes. `read()` returns a JSON object with the
- * needed and the changed fields, and null for a field that was emptied. */
+/* Returns { node, read, update } for all fields. `values` are the order's attributes. `read()` returns a JSON object with
+ * the needed and the changed fields, and null for a field that was emptied. `update(fields, values)` takes the same fields
+ * with newer values, and shows them in the optional ones that the user has not changed. */
 export function fieldsEditor(fields, values = {}) {
   const watchers = [];
   const refresh = () => watchers.forEach((watcher) => watcher());
@@ -92,5 +93,17 @@ export function fieldsEditor(fields, values = {}) {
     const json = editors[place].read();
     return attribute.own || json === before[place] ? [] : [`${JSON.stringify(attribute.name)}:${json}`];
   }).join(',')}}`;
-  return { node, read };
+  const update = (newFields, newValues) => {
+    const isUnchanged = editors.map((editor, place) => editor.read() === before[place]);
+    values = newValues;
+    for (const [place, field] of [...newFields.entries()].filter(([, { needed }]) => !needed)) {
+      const fresh = fieldEditor(field, currencyFor(field.attribute));
+      before[place] = fresh.read();
+      if (!isUnchanged[place]) continue;
+      editors[place].nodes[0].replaceWith(...fresh.nodes);
+      editors[place] = fresh;
+    }
+    refresh();
+  };
+  return { node, read, update };
 }

@@ -1,35 +1,69 @@
 // The dialog that corrects an order manually.
 
+import { describeOwn } from '../../base/attributes.js';
 import { callGateway, path } from '../../base/gateway.js';
-import { ownValue } from '../../base/json.js';
+import { formatValue, ownValue } from '../../base/json.js';
 import { statesInSequence } from '../../base/states.js';
-import { confirmChange } from '../../components/forms/changes.js';
+import { confirmChange, refusal } from '../../components/forms/changes.js';
 import { valueToField } from '../../components/forms/fields.js';
 
 const ACCEPT = '"accept":["stock"],';
+const REASON_FIELD = 'reason for the correction';
+const STATE_FIELD = 'state of the order';
+const CHANGE_LENGTH_MAX = 160; // Of a longer change, only the attribute is named.
 
-/* Shows the dialog for a manual correction of an order. Calls `onCorrected` after the change. */
-export function confirmCorrection({ id, version, state, attributes }, outline, onCorrected) {
-  const reason = { name: 'reason for the correction', type: 'string', own: true };
-  const place = { name: 'state of the order', type: 'enum', own: true, values: statesInSequence(outline) };
+function correctionFields({ state, attributes, outline }) {
   const field = (attribute) => {
     const value = ownValue(attributes, attribute.name);
     return ['map', 'counts', 'amounts'].includes(attribute.type) ? { attribute, map: value || {} }
       : { attribute, needed: false, text: valueToField(attribute, value) };
   };
-  const amend = (changes, headers, form, more) => {
-    const next = form.elements[place.name].value;
-    return callGateway(`/orders/${path(id)}/amend`, { method: 'POST', headers: { ...headers, 'If-Match': `"${version}"` },
-      body: `{${more}"reason":${JSON.stringify(form.elements[reason.name].value)},${next === state ? '' : `"state":${JSON.stringify(next)},`}"attributes":${changes}}` });
+  return [{ attribute: { name: REASON_FIELD, type: 'string', own: true }, needed: true },
+    { attribute: { name: STATE_FIELD, type: 'enum', own: true, values: statesInSequence(outline) }, needed: true, text: state },
+    ...outline.attributes.map(field)];
+}
+
+/* Describes how an order has changed while the dialog was open. `entered` has the attributes that the user has changed. */
+function describeConflict(old, current, entered) {
+  const names = Object.keys({ ...old.attributes, ...current.attributes })
+    .filter((name) => formatValue(ownValue(old.attributes, name)) !== formatValue(ownValue(current.attributes, name)));
+  const describe = (name) => {
+    const text = `${name} ${describeOwn(old, name) || '(none)'} → ${describeOwn(current, name) || '(none)'}`;
+    return text.length > CHANGE_LENGTH_MAX ? name : text;
+  };
+  const changes = [...(old.state === current.state ? [] : [`state ${old.state} → ${current.state}`]), ...names.map(describe)];
+  const replaced = names.filter((name) => Object.hasOwn(entered, name));
+  return [`Nothing was corrected, because the order has changed in the meantime: ${changes.join('; ') || 'an event has left its state and values as they were'}.`,
+    replaced.length > 0 && `Your input would replace the new value of ${replaced.join(', ')}.`, 'Check the form, and press the button again.'].filter(Boolean).join(' ');
+}
+
+/* Reads the order again, updates the fields that the user has not changed, and returns the order. */
+async function rereadOrder(old, editor) {
+  const current = { ...await callGateway(`/orders/${path(old.id)}`), outline: old.outline };
+  if (current.machine_version !== old.machine_version) {
+    throw refusal('Nothing was corrected, because the order has moved to another version of its machine. Close this form, and open it again.');
+  }
+  const state = editor.node.elements[STATE_FIELD];
+  if (state.value === old.state) state.value = current.state;
+  editor.update(correctionFields(current), current.attributes);
+  return current;
+}
+
+/* Shows the dialog for a manual correction of an order, which has its `outline`. Calls `onCorrected` after the change. */
+export function confirmCorrection(target, onCorrected) {
+  let order = target; // The last version that the form has shown.
+  const amend = (changes, headers, { elements }, more) => {
+    const next = elements[STATE_FIELD].value;
+    return callGateway(`/orders/${path(order.id)}/amend`, { method: 'POST', headers: { ...headers, 'If-Match': `"${order.version}"` },
+      body: `{${more}"reason":${JSON.stringify(elements[REASON_FIELD].value)},${next === order.state ? '' : `"state":${JSON.stringify(next)},`}"attributes":${changes}}` });
   };
   let changesStock = false; // The user then confirms a warning, which is the consent.
-  confirmChange({
-    title: `Correct ${id}?`,
+  const editor = confirmChange({
+    title: `Correct ${order.id}?`,
     text: 'This sets the state and the values directly, whatever the machine allows. Effects of earlier events are not reverted. To remove a value, empty its field.',
-    fields: [{ attribute: reason, needed: true }, { attribute: place, needed: true, text: state },
-      ...outline.attributes.map(field)],
+    fields: correctionFields(order),
     verb: 'Correct order',
-    values: attributes,
+    values: order.attributes,
     warn: async (changes, headers, form) => {
       // The real request explains a refusal, or repeats a correction whose answer was lost.
       const { hazards = [] } = await amend(changes, headers, form, `${ACCEPT}"dry_run":true,"explain":true,`).catch((error) => {
@@ -43,7 +77,12 @@ export function confirmCorrection({ id, version, state, attributes }, outline, o
           + (changesStock ? ' Released goods are for sale again. If they have left, send the event instead.' : '');
     },
     send: async (changes, headers, form) => {
-      await amend(changes, headers, form, changesStock ? ACCEPT : '');
+      await amend(changes, headers, form, changesStock ? ACCEPT : '').catch(async (error) => {
+        if (error.body?.code !== 'version_conflict') throw error;
+        const old = order;
+        order = await rereadOrder(old, editor);
+        throw refusal(describeConflict(old, order, JSON.parse(changes)));
+      });
       onCorrected();
     },
   });

@@ -112,7 +112,7 @@ const panel = (title, ...content) => element('section', { className: 'card' }, e
 
 function drawActions(outline) {
   $('#correct').hidden = !can('amend') || !outline;
-  $('#correct').onclick = () => confirmCorrection(opened.order, outline, redraw);
+  $('#correct').onclick = () => confirmCorrection(opened.order, redraw);
   replaceContent($('#events'), ...eventsToSend(opened.order, outline).map((event) => element('button',
     { type: 'button', 'data-key': event, ...(mayEnd(outline, opened.order.state, event) && ENDING_BUTTON),
       onclick: () => new EventDialog(opened.order, event, outline, redraw).show() }, event)));

@@ -35,6 +35,22 @@ class FindingTest(page.PageTest):
             {"op": "create", "id": order, "machine": machine, "attributes": attributes}
             for order, attributes in orders.items()]})
 
+    @classmethod
+    def fail_events(cls, consumer, count):
+        """Fails the next events of a consumer, and returns the first page of its failed ones."""
+        while count > 0:
+            taken = cls.must("POST", f"/consumers/{consumer}/take", {"wait_ms": 10_000})
+            failed = [{"seq": one["seq"], "error": "no paper"} for one in taken["events"]]
+            cls.must("POST", f"/consumers/{consumer}/done", {"lease": taken["lease"], "failed": failed})
+            count -= len(failed)
+        return cls.must("GET", f"/consumers/{consumer}/parked")["parked"]
+
+    def picture(self, name):
+        """Also checks that nothing is wider than the screen."""
+        self.browser.picture(self.cluster.directory / f"{name}.png", whole=False)
+        self.assertTrue(self.browser.run("[...document.querySelectorAll('html, #ask')]"
+                                         ".every((one) => one.scrollWidth <= one.clientWidth)"))
+
     def open(self, view, text, within="body", **screen):
         self.browser.look_at(f"{self.url}#{view}", **screen)
         self.see(text, within)

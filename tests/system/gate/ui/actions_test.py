@@ -1,0 +1,153 @@
+"""
+Goal: an action on the web UI applies to what the user saw, and reports what happened.
+Method: Chromium against one node. A second client changes the data while a dialog is open. To lose a
+response, the test wraps `fetch`.
+"""
+
+import harness
+from system.gate.ui import finding
+
+SALE = """
+machine: sale
+version: 1
+initial: NEW
+attributes:
+  email: {type: string, indexed: true, personal: true}
+  total: {type: integer, indexed: true, money: EUR}
+  note:  {type: string}
+  label: {type: string}
+  goods: {type: counts}
+resources: {stock: goods}
+states: {NEW: {holds: [stock]}, PAID: {holds: [stock]}, SENT: {final: true}}
+events:
+  pay:  {from: NEW, to: PAID, accepts: [total, note]}
+  send: {from: [NEW, PAID], to: SENT, spends: [stock]}
+"""
+LOSE_NEXT_RESPONSE = """{
+  const real = fetch;
+  window.fetch = async (path, options) => {
+    if (!options?.body) return real(path, options);
+    window.fetch = real;
+    await real(path, options);
+    throw new TypeError('lost');
+  };
+}"""
+
+
+class Actions(finding.FindingTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.must("PUT", "/machines", SALE)
+        cls.ctl("machine", "put", harness.definition("stock"))
+
+    def ship(self, orders):
+        self.create("sale", orders)
+        self.must("POST", "/batch", {"atomic": True, "operations": [
+            {"op": "transition", "id": order, "event": "send"} for order in orders]})
+
+    def capacity(self, name):
+        return self.must("GET", f"/resources/stock/{name}")["capacity"]
+
+    def attributes(self, order):
+        return self.must("GET", f"/orders/{order}")["attributes"]
+
+    def confirm_erasure(self, orders):
+        self.see(f"number of orders ({orders})", "#ask")
+        self.enter("#ask [name=reason]", "request 17")
+        self.enter("#ask [name=orders]", str(orders))
+        self.tap("#ask .main")
+
+    def test_a_count_does_not_undo_a_shipment(self):
+        self.must("PUT", "/resources/stock/mug", {"capacity": 10})
+        self.open("sale?show=resources&open=mug", "Book a count", width=390)
+        self.tap("#resources .inner button", "Book")
+        self.see("The capacity is 10", "#ask")
+        self.ship({"mugs": {"goods": {"mug": 3}}})
+        self.fill(pieces="10", reason="stocktake")
+        self.tap("#ask .main")
+        self.see("Nothing was booked: the capacity has changed to 7", "#ask")
+        self.picture("count")
+        self.assertEqual(self.capacity("mug"), 7)
+        self.fill(pieces="6")
+        self.tap("#ask .main")
+        self.see("Capacity 6,", "#ask")
+
+        self.tap("#ask button", "Close")
+        self.see("6 of 6 free", "#resources")
+        self.tap("#resources .inner button", "Set capacity")
+        self.ship({"more mugs": {"goods": {"mug": 1}}})
+        self.fill(capacity="8")
+        self.tap("#ask .main")
+        self.see("Nothing was set: the capacity has changed to 5", "#ask")
+        self.browser.run(LOSE_NEXT_RESPONSE)
+        self.tap("#ask .main")
+        self.see("The outcome is unknown", "#ask")
+        self.tap("#ask .main")
+        harness.eventually(lambda: not self.browser.run("$('#ask').open"))
+        self.assertEqual(self.capacity("mug"), 8)
+
+    def test_skip_and_retry_say_that_a_colleague_was_faster(self):
+        self.must("PUT", "/consumers/mail", {"retry_ms": []})
+        self.create("sale", {"letter-1": {}, "letter-2": {}})
+        first, second = (one["seq"] for one in self.fail_events("mail", 2))
+        self.open("sale?show=consumers&open=mail", "letter-2", "#consumers")
+        self.browser.run("void (window.retry = $('#consumers li:last-child button'))")  # Outlasts a poll.
+        self.tap("#consumers li button", "Skip")
+        self.must("POST", "/consumers/mail/retry", {"seqs": [first]})
+        lease = self.must("POST", "/consumers/mail/take", {"wait_ms": 10_000})["lease"]
+        self.must("POST", "/consumers/mail/done", {"lease": lease})
+        self.tap("#ask .main")
+        self.see(f"Nothing was done. Event {first} is no longer a failed event of “mail”", "#missed")
+        self.picture("skip")
+        self.must("POST", "/consumers/mail/skip", {"seqs": [second]})
+        self.browser.run("retry.click()")
+        self.see(f"Nothing was done. Event {second} is no longer", "#missed")
+
+    def test_an_erasure_assumes_no_scope_and_reports_all_that_it_did(self):
+        self.ship({f"eva-{n}": {"email": "eva@example.com", "total": 4990} for n in range(12)})
+        self.open("sale//eva-0?match=total=4990", "Forget person", width=390)
+        self.tap("#forget")
+        self.assertEqual(self.texts("#ask option"),
+                         ["Select", "Only this order", "All with email eva@example.com"])
+        self.assertEqual(self.texts("#ask :is(option:checked, button:disabled)"), ["Select", "Forget"])
+        self.select("#ask select", "0")
+        self.see("This does not erase 11 other orders with email eva@example.com.", "#ask")
+        self.picture("forget")
+        self.browser.run(LOSE_NEXT_RESPONSE)
+        self.confirm_erasure(1)
+        self.see("The outcome is unknown", "#ask")
+        self.tap("#ask .main")
+        self.see("Only order eva-0 was forgotten Erased in 1 ended order: email.", "#ask")
+        self.see("11 other orders", "#ask")
+
+        self.open("sale//eva-1", "Forget person")
+        self.tap("#forget")
+        self.select("#ask select", "1")
+        self.see("Will be erased now in 11 ended orders", "#ask")
+        self.browser.run(LOSE_NEXT_RESPONSE)
+        self.confirm_erasure(11)
+        self.see("The outcome is unknown", "#ask")
+        self.assertNotIn("email", self.attributes("eva-11"))
+        self.tap("#ask .main")
+        self.see("Forgotten: the person of order eva-1 Erased in 11 ended orders: email.", "#ask")
+
+    def test_a_correction_shows_a_change_and_keeps_the_input(self):
+        self.create("sale", {"wrong": {"total": 500, "note": "old"}})
+        self.open("sale//wrong", "History", width=390)
+        self.tap("#correct")
+        self.browser.type("a typo")
+        self.fill(note="mine", label="fragile")
+        self.must("POST", "/orders/wrong/events/pay", {"attributes": {"total": 600, "note": "<b>theirs"}})
+        self.tap("#ask .main")
+        for text in ("state NEW → PAID", "total 5.00 EUR → 6.00 EUR", "note old → <b>theirs",
+                     "Your input would replace the new value of note."):
+            self.see(text, "#ask")
+        self.picture("correct")
+        self.assertEqual(self.browser.run("[...$('#ask').querySelectorAll('input, select')]"
+                                          ".map((one) => one.value).filter(Boolean).sort()"),
+                         ["6.00", "PAID", "a typo", "fragile", "mine"])
+        self.tap("#ask .main")
+        self.see("“a typo”", "#line")
+        self.see("In PAID", "#place")
+        self.assertEqual(self.attributes("wrong"), {"total": 600, "note": "mine", "label": "fragile"})

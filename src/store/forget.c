@@ -178,6 +178,16 @@ store_get_waiting(struct store *store, struct bytes id, struct buf *bytes,
     return true;
 }
 
+bool
+store_view_is_waiting(struct store_view *view, struct bytes id)
+{
+    struct key key = key_forget(STORE_WAITING, id);
+    struct buf bytes = {0};
+    bool found = row_get(view->store->rocks, view->snapshot, FAMILY_INDEX, &key, &bytes);
+    buf_free(&bytes);
+    return found;
+}
+
 void
 store_put_forgotten(struct store *store, struct bytes id, const struct store_forgotten *forgotten)
 {

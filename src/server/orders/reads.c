@@ -5,6 +5,7 @@
 #include "feed/feed.h"
 #include "requests/handler.h"
 #include "requests/reading.h"
+#include "store/forget.h"
 
 static void
 read_as_of(struct reading *reading)
@@ -89,8 +90,11 @@ read_history(struct reading *reading)
     if (!reading_admits_order(reading, wire->id)) {
         return;
     }
+    /* order.get does not report this, because it would need the disk for each cached order. */
+    bool waits = wire->owner.data == NULL && store_view_is_waiting(reading->view, wire->id);
     wire_put_result(reading->out, wire->msgid);
-    struct wire_list list = wire_begin_list(reading->out, WIRE_LIST_HISTORY);
+    struct wire_list list =
+        wire_begin_list(reading->out, waits ? WIRE_LIST_HISTORY_TO_ERASE : WIRE_LIST_HISTORY);
     struct event_sink sink = {reading, &list, 0, QO_MESSAGE_MAX - READING_END_ROOM};
     struct feed_history_page page = {0};
     struct wire_order order;
@@ -100,8 +104,9 @@ read_history(struct reading *reading)
         reading_fail_not_found(reading, "order");
         return;
     }
-    wire_end_list(&list,
-                  (struct wire_page){.more = page.more, .applied_seq = reading->applied_seq});
+    wire_end_list(&list, (struct wire_page){.more = page.more,
+                                            .applied_seq = reading->applied_seq,
+                                            .erasure_pending = waits});
 }
 
 HANDLER(WIRE_ORDER_GET) = {.read = read_get};

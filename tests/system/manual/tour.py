@@ -171,6 +171,9 @@ class Tour:
         self.show("order.forget", machine="order", match={"customer": "c-7"}, reason="request 2031")
         self.call("order.forget", id="o-2", reason="a test", dry_run=True)
         self.show("order.forgotten")
+        self.call("order.create", id="o-live", machine="order", attributes={"customer": "c-10"})
+        self.call("order.forget", id="o-live", reason="a test")
+        self.call("order.history", id="o-live")
         self.show("keep.clean")
         self.fail("not_found", "order.forget", id="o-404", reason="a test")
 

@@ -209,6 +209,29 @@ get_many(struct ctl *ctl)
     return status == EXIT_OK && is_any_missing ? EXIT_ERROR : status;
 }
 
+/* Prints a note if the order waits for its erasure, which only its history reports. The order is
+ * already printed, so a failure of this read does not fail the command. */
+static void
+note_pending_erasure(struct ctl *ctl, const char *id)
+{
+    struct qo_request request = {.method = QO_METHOD_HISTORY,
+                                 .id = id,
+                                 .descending = true,
+                                 .limit = 1,
+                                 .consistency = ctl->consistency,
+                                 .min_seq = ctl->min_seq};
+    struct qo_result *result = ctl_call(ctl, &request);
+    json_t *pending =
+        qo_result_code(result) == QO_CODE_OK ? json_of_key(result, "erasure_pending") : json_null();
+    if (json_is_true(pending)) {
+        fprintf(
+            stderr,
+            "This order waits for its erasure: it keeps its personal data until it has ended.\n");
+    }
+    json_decref(pending);
+    qo_result_free(result);
+}
+
 int
 run_order_get(struct ctl *ctl)
 {
@@ -230,6 +253,9 @@ run_order_get(struct ctl *ctl)
         orders_print(ctl, result);
     }
     qo_result_free(result);
+    if (status == EXIT_OK && ctl->format == FORMAT_TABLE && !ctl->given[KEY_AS_OF]) {
+        note_pending_erasure(ctl, request.id);
+    }
     return status;
 }
 

@@ -91,6 +91,8 @@ void store_needs_cleaning(struct store *store);
 
 /* -- Reading: the view's thread ------------------------------------------------------------ */
 
+/* Reports whether the order waits to be forgotten. */
+bool store_view_is_waiting(struct store_view *view, struct bytes id);
 /* Returns false if no order with this id was forgotten. */
 bool store_view_get_forgotten(struct store_view *view, struct bytes id,
                               struct store_forgotten *forgotten_out);

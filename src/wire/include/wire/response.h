@@ -103,25 +103,26 @@ void wire_put_subscribed(struct buf *buf, uint64_t subscription, uint64_t next_s
  * After a semicolon, it names the fields of struct wire_page that follow the list. A list is begun
  * with wire_begin_list(), unless its comment starts with another wire_begin_...() function. */
 enum wire_list_kind {
-    WIRE_LIST_GET_MANY,      /* wire_put_order(); more, applied_seq */
-    WIRE_LIST_HISTORY,       /* wire_put_event(); more, applied_seq */
-    WIRE_LIST_ORDERS,        /* order.list: wire_put_order(); cursor, applied_seq */
-    WIRE_LIST_MATCHES,       /* order.list with `match`: as above, plus the field `complete` */
-    WIRE_LIST_TAKEN,         /* order.take: wire_put_order() */
-    WIRE_LIST_JOBS,          /* order.take with `retry_ms`: wire_put_order(); retries, states */
-    WIRE_LIST_REFUSALS,      /* wire_put_refused(); cursor, applied_seq */
-    WIRE_LIST_FORGOTTEN,     /* wire_put_text() with an id; cursor, applied_seq */
-    WIRE_LIST_RESOURCES,     /* resource.get: wire_put_resource(); applied_seq */
-    WIRE_LIST_RESOURCE_PAGE, /* resource.list: wire_put_resource(); applied_seq, cursor */
-    WIRE_LIST_CHANGES,       /* wire_put_resource_change(); cursor, applied_seq, complete */
-    WIRE_LIST_FEED_READ,     /* wire_put_event(); next_seq, high_seq, epoch */
-    WIRE_LIST_FEED_EVENTS,   /* wire_begin_feed_events(): wire_put_event(); next_seq, high_seq */
-    WIRE_LIST_BATCH,         /* wire_put_batch_receipt() and wire_put_batch_error() */
-    WIRE_LIST_DONE,          /* consumer.done: wire_put_batch_receipt(); replayed */
-    WIRE_LIST_CONSUMERS,     /* wire_put_consumer() */
-    WIRE_LIST_PARKED,        /* wire_put_parked(); cursor */
-    WIRE_LIST_MACHINES,      /* Each element is a nested list, WIRE_LIST_VERSIONS. */
-    WIRE_LIST_VERSIONS,      /* wire_begin_machine(): wire_put_machine_version() */
+    WIRE_LIST_GET_MANY,         /* wire_put_order(); more, applied_seq */
+    WIRE_LIST_HISTORY,          /* wire_put_event(); more, applied_seq */
+    WIRE_LIST_HISTORY_TO_ERASE, /* The same, and erasure_pending */
+    WIRE_LIST_ORDERS,           /* order.list: wire_put_order(); cursor, applied_seq */
+    WIRE_LIST_MATCHES,          /* order.list with `match`: as above, plus the field `complete` */
+    WIRE_LIST_TAKEN,            /* order.take: wire_put_order() */
+    WIRE_LIST_JOBS,             /* order.take with `retry_ms`: wire_put_order(); retries, states */
+    WIRE_LIST_REFUSALS,         /* wire_put_refused(); cursor, applied_seq */
+    WIRE_LIST_FORGOTTEN,        /* wire_put_text() with an id; cursor, applied_seq */
+    WIRE_LIST_RESOURCES,        /* resource.get: wire_put_resource(); applied_seq */
+    WIRE_LIST_RESOURCE_PAGE,    /* resource.list: wire_put_resource(); applied_seq, cursor */
+    WIRE_LIST_CHANGES,          /* wire_put_resource_change(); cursor, applied_seq, complete */
+    WIRE_LIST_FEED_READ,        /* wire_put_event(); next_seq, high_seq, epoch */
+    WIRE_LIST_FEED_EVENTS,      /* wire_begin_feed_events(): wire_put_event(); next_seq, high_seq */
+    WIRE_LIST_BATCH,            /* wire_put_batch_receipt() and wire_put_batch_error() */
+    WIRE_LIST_DONE,             /* consumer.done: wire_put_batch_receipt(); replayed */
+    WIRE_LIST_CONSUMERS,        /* wire_put_consumer() */
+    WIRE_LIST_PARKED,           /* wire_put_parked(); cursor */
+    WIRE_LIST_MACHINES,         /* Each element is a nested list, WIRE_LIST_VERSIONS. */
+    WIRE_LIST_VERSIONS,         /* wire_begin_machine(): wire_put_machine_version() */
 };
 
 /*

@@ -132,6 +132,22 @@ class Actions(finding.FindingTest):
         self.tap("#ask .main")
         self.see("Forgotten: the person of order eva-1 Erased in 11 ended orders: email.", "#ask")
 
+    def test_an_order_shows_that_it_waits_for_its_erasure(self):
+        self.create("sale", {"live": {"email": "bob@example.com"}})
+        self.assertEqual(self.ctl("order", "get", "live").stderr, "")
+        self.open("sale//live", "Forget person", width=390)
+        self.assertNotIn("erasure", self.text("#place"))
+        self.tap("#forget")
+        self.select("#ask select", "0")
+        self.confirm_erasure(1)
+        self.see("waits for its erasure", "#place")
+        self.tap("#ask button", "Close")
+        self.picture("waiting")
+        self.assertIn("waits for its erasure", self.ctl("order", "get", "live").stderr)
+        self.must("POST", "/orders/live/events/send")
+        self.see("personal attributes erased", "#line")
+        self.assertNotIn("erasure", self.text("#place") + self.ctl("order", "get", "live").stderr)
+
     def test_a_correction_shows_a_change_and_keeps_the_input(self):
         self.create("sale", {"wrong": {"total": 500, "note": "old"}})
         self.open("sale//wrong", "History", width=390)

@@ -91,13 +91,14 @@ let related = noneRelated(null);
 
 /* Shows the order's state. The element is changed only if its text differs, because screen readers announce every
  * change. */
-function drawPlace() {
+function drawPlace(isErasurePending) {
   const { order } = opened;
   const { deadline } = order;
   const sentence = element('p', {}, 'In ', stateBadge(order), ' for ', timeElement(order.entered_at, true), ', since ', dateElement(order.entered_at),
     order.final ? ' (final state).' : '.', deadline && ' ',
     deadline && element('span', { className: 'soft' }, `“${deadline.event}” follows automatically `, timeElement(deadline.at), ', at ', dateElement(deadline.at), '.'),
-    element('span', { className: 'soft' }, ' Created ', dateElement(order.created_at), '.'));
+    element('span', { className: 'soft' }, ' Created ', dateElement(order.created_at), '.'),
+    isErasurePending && element('b', { className: 'warn' }, ' This order waits for its erasure: it keeps its personal data until it has ended.'));
   if (sentence.textContent !== $('#place').textContent) $('#place').replaceChildren(...sentence.childNodes);
 }
 
@@ -139,7 +140,7 @@ function drawDetail(history, outline) {
   const sum = totalAttribute(order, outline);
   $('#amount').replaceChildren(...(currencyOf(sum, order.attributes) ? [element('span', { className: 'small' }, `${sum.name} `), describeOwn(order, sum.name)] : []));
   drawActions(outline);
-  drawPlace();
+  drawPlace(Boolean(history.erasure_pending));
   replaceContent($('#facts'),
     element('div', {},
       panel('Attributes', attributes.length === 0 ? element('p', { className: 'soft' }, 'This order has no attributes.')

@@ -7,9 +7,17 @@ const RATE_RETRY_MS = [1000, 1000, 2000, 4000]; // The backoff at the gateway's 
 
 export const path = (...parts) => parts.map(encodeURIComponent).join('/');
 
+// The gateway describes these errors for programmers, with addresses, system errors and positions in JSON.
+const NO_RESPONSE = 'The cluster does not respond. Try again later, or ask an operator.';
+const PLAIN_MESSAGES = new Map([
+  ...['unreachable', 'timeout', 'closed', 'wrong_cluster', 'protocol'].map((code) => [code, NO_RESPONSE]),
+  ['not_leader', 'The cluster has no leader at the moment. Try again shortly.'],
+  ['unknown_outcome', 'The cluster has not confirmed the change, so its outcome is unknown.']]);
+const UNREADABLE_INPUT = 'A value cannot be stored. Check for numbers that are too large, repeated names and unusual characters.';
+
 export class Problem extends Error {
   constructor(status, body) {
-    super(body.detail || 'The gateway does not respond.');
+    super(body.field === 'body' && status === 400 ? UNREADABLE_INPUT : PLAIN_MESSAGES.get(body.code) ?? (body.detail || 'The gateway does not respond.'));
     Object.assign(this, { status, body });
   }
 }

@@ -3,6 +3,7 @@
 //   needed     the user must give a value
 //   text       the initial text, or `map` for a value that is edited entry by entry, or `items` to choose counts from
 
+import { fitsType } from '../../base/attributes.js';
 import { TIME_ZONE, toDate, toLocal } from '../../base/format.js';
 import { formatValue } from '../../base/json.js';
 import { currencyOf } from '../../base/money.js';
@@ -63,6 +64,7 @@ function fieldEditor(field, currency) {
   const read = () => {
     // The cluster would take 5.00 as 5, but a user who types it into a field for cents means 500.
     if (attribute.type === 'integer' && /[.,]/.test(control.value)) throw new InputError(control, `\`${attribute.name}\` must be ${TYPES.integer}.`);
+    if (attribute.type === 'integer' && /^-?\d+$/.test(control.value) && !fitsType(attribute, control.value)) throw new InputError(control, `\`${attribute.name}\` is too large.`);
     return control.value === '' ? null : fieldToJson(attribute, control.value);
   };
   return { nodes: [label], read };

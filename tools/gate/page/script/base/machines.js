@@ -16,10 +16,15 @@ export const mayHaveOrders = (name) => total(name) > 0 || changed.has(name);
 let newest = null; // The order that had the latest event when the page was opened. Its machine is the default.
 export const defaultMachine = () => (machines.has(newest?.machine) ? newest.machine : [...machines.keys()].reduce((a, b) => (total(b) > total(a) ? b : a), [...machines.keys()][0]));
 
-export async function findNewest() {
+/* Returns the orders of all machines that have entered their states last, sorted by their latest events, newest first. */
+export async function readNewest(limit) {
   const pages = await Promise.all([...machines.keys()].filter(total)
-    .map((machine) => callGateway(`/orders?${new URLSearchParams({ machine, limit: 1, descending: true })}`)));
-  newest = pages.flatMap(({ orders }) => orders).reduce((a, b) => (a?.seq > b.seq ? a : b), null);
+    .map((machine) => callGateway(`/orders?${new URLSearchParams({ machine, limit, descending: true })}`)));
+  return pages.flatMap(({ orders }) => orders).sort((a, b) => b.seq - a.seq).slice(0, limit);
+}
+
+export async function findNewest() {
+  [newest] = await readNewest(1);
 }
 
 export async function countOrders(name) {

@@ -18,7 +18,7 @@ export const diagnoses = new Map(); // By the order's `seq`, which every event a
 // The order keeps its diagnosis, so that a list that stays open survives evictions from the cache.
 export const diagnosisOf = (one) => (one.diagnosis ??= diagnoses.get(one.seq));
 
-async function readRecentEvents({ id, version }, limit) {
+export async function readRecentEvents({ id, version }, limit) {
   const query = new URLSearchParams({ from_version: version, descending: true, limit });
   try {
     return (await callGateway(`/orders/${path(id)}/history?${query}`)).events;

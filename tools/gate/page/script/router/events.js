@@ -115,7 +115,7 @@ function openFeed(fromSeq) {
 
 /* Empties the table of events, and opens a new stream at `fromSeq`. */
 export function startFeed(fromSeq) {
-  clearEventRows();
+  clearEventRows(fromSeq);
   arrived = [];
   closeFeed();
   openFeed(fromSeq);

@@ -11,6 +11,7 @@ import { clearNotices } from '../components/notices.js';
 import { showNote } from '../components/tables.js';
 import { drawAudit } from '../pages/audit.js';
 import { drawConsumers } from '../pages/consumers.js';
+import { addEarlierRows } from '../pages/feed.js';
 import { drawResources, openResources } from '../pages/inventory/resources.js';
 import { opened } from '../pages/order/opened.js';
 import { openOrder, pollOrder } from '../pages/order/order.js';
@@ -27,7 +28,7 @@ const VIEWS = {
   order: { needs: 'read', draw: openOrder, poll: pollOrder, pauseMs: 10000 },
   resources: { needs: 'read', draw: openResources, poll: drawResources, pauseMs: 5000 },
   consumers: { needs: 'read', draw: drawConsumers, poll: drawConsumers, pauseMs: 5000 },
-  feed: { needs: 'read' },
+  feed: { needs: 'read', draw: addEarlierRows },
   refusals: { needs: 'read', draw: drawRefusals, poll: drawRefusals, pauseMs: 5000 },
   audit: { needs: 'admin', draw: drawAudit, poll: drawAudit, pauseMs: 5000 },
 };

@@ -9,7 +9,7 @@ import { ignoreRepeatedInput } from '../components/dialog.js';
 import { $, refreshAges } from '../components/dom.js';
 import { pageTitle, useArrowKeys } from '../components/focus.js';
 import { goToProvider, logOut, readLogin, readRights } from '../components/session.js';
-import { FEED_ROWS, togglePause } from '../pages/feed.js';
+import { EARLIER_ROWS, togglePause } from '../pages/feed.js';
 import { useResourceControls } from '../pages/inventory/resources.js';
 import { drawOrder } from '../pages/order/order.js';
 import { confirmNewOrder } from '../pages/orders/create.js';
@@ -50,7 +50,7 @@ async function start() {
   if (document.hidden || !can('read')) return;
   describeSearch().catch(showError);
   if (machines.size === 0) setTimeout(start, 3000);
-  startFeed(Math.max(1, lastSeq() - FEED_ROWS / 3));
+  startFeed(Math.max(1, lastSeq() - EARLIER_ROWS));
 }
 
 // -- Controls -----------------------------------------------------------------------------------

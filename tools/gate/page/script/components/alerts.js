@@ -1,17 +1,12 @@
 // Shows failed requests and errors of the script in the banner of all pages, also those of background updates.
 
-import { Problem, login } from '../base/gateway.js';
+import { Problem } from '../base/gateway.js';
 import { $ } from './dom.js';
 import { logIn } from './session.js';
 
 const ERROR_MS = 8000; // How long the error of a failed request is shown.
 
 export let errorUntil = 0;
-
-export function drawHealth(tone, text) {
-  $('#health').dataset.tone = tone;
-  $('#health').textContent = text;
-}
 
 /* Shows an error that the script has not expected. It stays until the user navigates. */
 export function showScriptError(error) {
@@ -25,18 +20,13 @@ export function showError(error) {
     return;
   }
   if (error.status === 401) {
-    logIn(login.session ? error.message : null);
+    logIn(error.message);
     return;
   }
   errorUntil = error.status ? Date.now() + ERROR_MS : 0;
   $('#away').hidden = false;
   $('#away').textContent = error.status ? error.message
     : 'Connection to the gateway lost. The data may be outdated. The page reconnects automatically.';
-  if (!error.status) {
-    $('#members').classList.add('unknown');
-    drawHealth('over', 'Unknown');
-    $('#pace b').textContent = '–';
-  }
 }
 
 /* Returns a function that calls `action` after a pause, unless the page is hidden by then. Further calls during the

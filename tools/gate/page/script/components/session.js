@@ -14,22 +14,24 @@ export function goToProvider() {
   location.assign(`/login/start?${new URLSearchParams({ view: location.hash.slice(1) })}`);
 }
 
-/* Offers the company's login if the gateway has one, and otherwise asks for a token. `reason` says why an earlier
- * session has ended. */
-export function logIn(reason) {
+/* Offers the company's login if the gateway has one, and otherwise asks for a token. `rejection` is the
+ * message of the request that has failed. */
+export function logIn(rejection) {
   const dialog = $('#ask');
+  // After a logout in another tab, the cookie is gone, but the page still knows its user.
+  const ended = (login.session || rights.principal) && `Your session has ended. ${login.session && login.provider ? rejection : 'Log in again.'}`;
   if (dialog.open) {
     offerLoginInNewTab();
     return;
   }
   if (!login.provider) {
-    askForToken();
+    askForToken(ended);
     return;
   }
   const form = dialog.querySelector('form');
   form.replaceChildren(element('h2', { id: 'ask-title', className: 'login' }, 'Log in'),
-    element('p', { className: 'soft' }, reason ? `Your session has ended. ${reason}` : 'Use single sign-on (SSO) with your company account.'),
-    element('div', { className: 'buttons' }, element('button', { type: 'button', onclick: askForToken }, 'Use a token'),
+    element('p', { className: 'soft' }, ended || 'Use single sign-on (SSO) with your company account.'),
+    element('div', { className: 'buttons' }, element('button', { type: 'button', onclick: () => askForToken() }, 'Use a token'),
       element('button', { className: 'main', autofocus: true }, 'Log in')));
   form.onsubmit = (event) => {
     event.preventDefault();
@@ -46,19 +48,19 @@ export function offerLoginInNewTab() {
     'Your session has ended. ', link, ', and then continue here.'));
 }
 
-function askForToken() {
+function askForToken(ended) {
   const dialog = $('#ask');
   const form = dialog.querySelector('form');
   const problem = element('p', { className: 'say bad', role: 'alert', hidden: true });
   const token = element('input', { type: 'password', required: true, autocomplete: 'current-password' });
   form.replaceChildren(element('h2', { id: 'ask-title', className: 'login' }, 'Log in'),
-    element('p', { className: 'soft' }, 'You need an access token to see the orders of this cluster.'),
+    element('p', { className: 'soft' }, ended || 'You need an access token to see the orders of this cluster.'),
     element('label', {}, element('span', {}, 'Token'), token), problem,
     element('div', { className: 'buttons' }, element('button', { className: 'main' }, 'Log in')));
   form.onsubmit = async (event) => {
     event.preventDefault();
     try {
-      await sendRequest('/login', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ token: token.value }) });
+      await sendRequest('/login', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ token: token.value.trim() }) });
       location.reload();
     } catch (error) {
       if (!(error instanceof Problem)) throw error;

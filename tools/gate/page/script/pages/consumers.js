@@ -43,14 +43,16 @@ const withCode = (text) => text.split('`').map((part, place) => (place % 2 === 1
 
 // -- The list of consumers ----------------------------------------------------------------------
 
-function describeConsumer(one) {
+/* Returns the tone and the text of a consumer's status. */
+export function describeConsumer(one) {
   if (one.stopped !== null) return ['bad', `stopped: ${one.stopped}`];
   if (one.blocked) return ['bad', 'blocked by failures'];
   const lag = one.lag > 0 ? `${one.lag >= 10000 ? 'over ' : one.lag_incomplete ? 'at least ' : ''}${count(one.lag, 'event')} behind`
     : one.lag_incomplete && (one.oldest_at ? `behind since ${formatTime(one.oldest_at)}` : 'lag unknown');
   const reason = one.paused_until ? 'paused' : relayProblems(one).length > 0 ? 'waits for its broker'
     : lacksWorker(one) && (one.url === null ? 'no worker' : 'no gateway');
-  return [reason ? 'warn' : lag ? 'busy' : 'good', [reason, lag].filter(Boolean).join(', ') || 'up to date'];
+  const failures = one.dead > 0 ? count(one.dead, 'dead letter') : one.parked > 0 && 'failing';
+  return [one.dead > 0 ? 'bad' : failures || reason ? 'warn' : lag ? 'busy' : 'good', [failures, reason, lag].filter(Boolean).join(', ') || 'up to date'];
 }
 
 async function changeConsumer(name, verb, body) {
@@ -142,7 +144,12 @@ export async function drawConsumers() {
     : rows.length === 0 ? 'There are no consumers. A consumer delivers events to a worker or a webhook.' : '');
 }
 
-export const needsOperator = (one) => one.stopped !== null || one.blocked || one.dead > 0;
+export function needsOperator(one) {
+  const hasFailed = one.stopped !== null || one.blocked || one.parked + one.dead > 0;
+  // A worker may run only now and then, so its absence matters only if events are waiting.
+  const isUnserved = lacksWorker(one) && (one.url !== null || one.lag > 0);
+  return hasFailed || isUnserved || Boolean(one.paused_until) || relayProblems(one).length > 0;
+}
 
 /* Returns all consumers, or null if the user has no right to list them. */
 export async function listConsumers() {

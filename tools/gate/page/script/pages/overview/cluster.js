@@ -2,9 +2,10 @@
 
 import { count, number } from '../../base/format.js';
 import { callGateway } from '../../base/gateway.js';
-import { drawHealth, errorUntil } from '../../components/alerts.js';
+import { errorUntil } from '../../components/alerts.js';
 import { $, element } from '../../components/dom.js';
 import { noteValidSession } from '../../components/session.js';
+import { drawOverview } from './overview.js';
 
 const ANSWER_MS = 10000; // Without a response for this time, the connection counts as lost.
 
@@ -16,15 +17,30 @@ function memberTile(member) {
   const status = isAway(member) ? member.state.replace('_', ' ')
     : member.state === 'leader' ? 'leader' : member.lag > 1000 ? `${number(member.lag)} entries behind` : 'up to date';
   return element('li', { className: `card ${isAway(member) ? 'away' : ''}` },
-    element('div', { className: 'pair' }, element('b', {}, `Node ${member.id}`), ' ', element('span', {}, status)),
+    element('div', { className: 'pair' }, element('b', {}, `Node ${member.id}`), ' ', element('span', { className: 'status' }, status)),
     element('div', { className: 'pair soft small' }, element('span', { className: 'whole' }, member.address),
       member.disk_free !== null && element('span', {}, `${formatSize(member.disk_free)} free`)));
 }
 
+function drawHealth(tone, text) {
+  const wasUnknown = $('#members').classList.contains('unknown');
+  $('#health').dataset.tone = tone;
+  $('#health').textContent = text;
+  if ($('#members').classList.toggle('unknown', tone === 'over') !== wasUnknown) drawOverview();
+}
+
+function drawUnknownHealth({ status }) {
+  drawHealth('over', status === 503 ? 'Unreachable' : 'Unknown');
+  $('#pace b').textContent = '–';
+  for (const one of document.querySelectorAll('#members .status')) one.textContent = 'unknown';
+}
+
 export async function drawCluster() {
-  const cluster = await callGateway('/cluster', { signal: AbortSignal.timeout(ANSWER_MS) });
+  const cluster = await callGateway('/cluster', { signal: AbortSignal.timeout(ANSWER_MS) }).catch((error) => {
+    drawUnknownHealth(error);
+    throw error;
+  });
   noteValidSession();
-  $('#members').classList.remove('unknown');
   if (Date.now() > errorUntil) {
     $('#away').hidden = cluster.leader !== null;
     $('#away').textContent = 'The cluster has no leader at the moment. Orders can be read, but not changed.';

@@ -13,6 +13,7 @@ import { throttle } from '../../components/alerts.js';
 import { $, element, timeElement } from '../../components/dom.js';
 import { replaceItems } from '../../components/focus.js';
 import { stateBadge } from '../../components/links.js';
+import { describeConsumer } from '../consumers.js';
 import { listing } from '../orders/listing.js';
 import { hasSurveyed, runSurvey, surveys, troubledConsumers } from './survey.js';
 
@@ -65,9 +66,9 @@ function machineProblems(machine) {
 }
 
 function consumerProblem(one) {
-  const problem = one.stopped !== null ? 'stopped' : one.blocked ? 'blocked' : count(one.dead, 'dead letter');
+  const [tone, problem] = describeConsumer(one);
   return figureLink({ ...chosen, order: null, show: 'consumers', open: one.name }, 'trouble',
-    element('span', { className: 'badge', 'data-tone': 'bad' }, one.name), element('b', {}, problem), null, 'Some events are not being delivered');
+    element('span', { className: 'badge', 'data-tone': tone }, one.name), element('b', {}, problem), null, 'Some events are not being delivered');
 }
 
 // -- The page -----------------------------------------------------------------------------------
@@ -104,6 +105,7 @@ function drawWelcome() {
 
 /* Returns the class and the text that replace an empty list of problems. */
 function describeCalm(isComplete, busy) {
+  if ($('#members').classList.contains('unknown')) return ['', 'Problems cannot be checked until the cluster responds.'];
   if (!hasSurveyed) return ['loading', 'Checking…'];
   if (!isComplete) return ['', 'Some machines have not been checked yet.'];
   const places = troubledConsumers ? 'queues and consumers' : 'queues';

@@ -265,7 +265,8 @@ class Jobs(IncidentTest):
         self.create(range(55), since=int((time.time() - 7200) * 1e6))
         self.create([55], since=int((time.time() - 1800) * 1e6))
         self.open("?time=older-1h&sort=oldest")
-        self.browser.run("{ const { now } = Date; Date.now = () => now() + 1800000; } countFiltered()")
+        self.browser.call("Input.dispatchMouseEvent", type="mouseMoved", x=0, y=0)  # Hovering stops updates.
+        self.browser.run("{ const { now } = Date; Date.now = () => now() + 1800000; } pollList()")
         self.tap("#load-all", "Load all 56")
         self.see("56 loaded", "#loaded")
 

@@ -137,8 +137,35 @@ class Ranges(finding.FindingTest):
             self.must("POST", f"/orders/rent-{n}/events/pay")
         self.open("rent/PAID?by=due_at&range=past", "60 found", "#total")
         self.see("50 loaded", "#loaded")
-        self.tap("#more")  # The bound has moved since the first page.
+        self.tap("#more")
         self.lists(*(f"rent-{n}" for n in range(1040, 1100)))
+
+    def test_list_count_and_export_agree_while_orders_fall_due(self):
+        self.must("PUT", "/machines", INVOICE.replace("invoice", "loan"))
+        self.create("loan", {f"loan-{n}": {"due_at": us(local(2030, 5, 1 + max(0, n - 51)))}
+                             for n in range(55)})
+        self.open("loan", "55 in total")
+
+        def set_day(day):
+            self.browser.run(FIXED_CLOCK % (us(local(2030, 5, day, 12)) // 1000))
+
+        def check(orders):
+            self.see(f"{orders} found", "#total")
+            self.assertEqual(len(self.export()), orders)
+
+        set_day(1)
+        self.browser.run("location.hash = '#loan?by=due_at&range=past'")
+        check(52)
+        set_day(2)
+        self.browser.run("pollList()")  # A short list follows the time.
+        check(53)
+        self.tap("#more")
+        self.see("53 loaded", "#loaded")
+        set_day(4)
+        self.browser.run("pollList()")
+        check(53)
+        self.tap("#reload")
+        check(55)
 
     def test_offers_beginnings_but_never_opens_them(self):
         self.open("invoice", "6 loaded")

@@ -10,7 +10,7 @@ import { machines, outlineOf } from '../../base/machines.js';
 import { $, saveFile } from '../../components/dom.js';
 import { clearNotices, showNotice } from '../../components/notices.js';
 import { isNarrowed, isReading, listing, shownOrders } from './listing.js';
-import { INDEX_INCOMPLETE, listQuery, readOrders } from './query.js';
+import { INDEX_INCOMPLETE, readOrders } from './query.js';
 
 const EXPORT_PAGE = 1000; // Orders per request of an export.
 const EXPORT_ROWS_MAX = 100000;
@@ -58,7 +58,7 @@ async function collectMoved(query, found) {
 export async function exportOrders() {
   const { machine, state } = chosen;
   const button = $('#export');
-  const query = listQuery();
+  const query = listing.listed;
   const found = new Map();
   button.disabled = true;
   clearNotices();

@@ -11,7 +11,7 @@ import { filterKey, isFiltered } from './query.js';
 export const GROUPS_MAX = 6; // Reasons that contain request ids give one group for each order.
 
 export const listing = {
-  listed: null,      // The query of the list.
+  listed: null,      // The query of the list, its counts and its export, so that all have the same "now".
   listedKey: null,   // Its filters in the URL, or null if the list must be read again.
   cursor: null,
   loaded: [],        // The orders of the list, each with its `outline`.
@@ -21,7 +21,7 @@ export const listing = {
   isPartial: false,  // The list may omit orders: failing jobs are sampled, or an index is being built.
   outdated: false,   // A refresh was postponed because the user is working with the list, or is on another page.
   shownReason: null, // If set, the list shows only this group.
-  filtered: { key: null, counts: null }, // The counts for the filters in filterKey().
+  filtered: { key: null, counts: null, turn: 0 }, // The counts for the filters in filterKey().
 };
 
 // The selected orders by id, in the version that the user saw. The list does not refresh while there are any.

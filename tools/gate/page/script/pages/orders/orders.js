@@ -110,10 +110,10 @@ export async function listOrders() {
   Object.assign(listing, { listed: query, loaded: [], cursor: null, isLoading: true, hasFailed: false, outdated: false });
   selection.clear();
   drawList();
-  await offerReload(async () => {
+  await Promise.all([countFiltered(), offerReload(async () => {
     const page = await readPage(query, null, ROWS, () => query === listing.listed);
     if (query === listing.listed) await showPage([], page);
-  });
+  })]);
 }
 
 export async function loadMore(limit) {
@@ -122,15 +122,15 @@ export async function loadMore(limit) {
   [listing.isLoading, listing.hasFailed] = [true, false];
   drawList();
   await offerReload(async () => {
-    const page = await readPage(listQuery(), listing.cursor, limit, () => query === listing.listed); // Relative bounds have moved since `query`.
+    const page = await readPage(query, listing.cursor, limit, () => query === listing.listed);
     if (query === listing.listed) await showPage(before, page);
   });
 }
 
 let isRefreshing = false;
 
-/* Reads the first page again. */
-export async function refreshList() {
+/* Reads the first page again. A new query, whose relative bounds have moved, also needs new counts. */
+export async function refreshList(next = listing.listed) {
   const query = listing.listed;
   // A row that moves is hard to click.
   const isInUse = () => shown !== 'orders' || listing.isLoading || selection.size > 0 ||
@@ -139,11 +139,15 @@ export async function refreshList() {
   if (listing.outdated || !isLive()) return;
   isRefreshing = true;
   try {
-    const page = await readPage(listQuery(), null, ROWS);
+    const page = await readPage(next, null, ROWS);
     const unread = page.orders.filter((one) => !reasonOf(one));
     await forEachInWindow(unread, diagnose, () => query === listing.listed && shown === 'orders');
-    if (isInUse()) listing.outdated = true;
-    else if (query === listing.listed && isLive()) await showPage([], page);
+    if (isInUse()) {
+      listing.outdated = true;
+    } else if (query === listing.listed && isLive()) {
+      listing.listed = next;
+      await Promise.all([showPage([], page), next !== query && countFiltered()]);
+    }
     refreshPause = sleep(unread.length * HISTORY_PAUSE_MS);
   } finally {
     isRefreshing = false;
@@ -152,7 +156,7 @@ export async function refreshList() {
 }
 
 let refreshPause = Promise.resolve();
-export const relist = throttle(() => refreshPause.then(refreshList), 1000);
+export const relist = throttle(() => refreshPause.then(() => refreshList()), 1000);
 
 // -- Arriving and leaving -----------------------------------------------------------------------
 
@@ -177,12 +181,15 @@ export async function openList(isArrival) {
   drawTabs();
   revealTab();
   await Promise.all([isKept ? resumeList(isArrival) : listOrders(), drawMachine().then(drawOutlined),
-    (isArrival || !isKept) && countFiltered(), isArrival && pollList()]);
+    isArrival && isKept && countFiltered(), isArrival && pollList()]);
 }
 
-/* Retries failed reads, and updates the counts, which retention changes without an event. */
+/* Retries failed reads, and shows the changes that have no event: orders fall due, and retention changes the counts. */
 export async function pollList() {
-  await Promise.all([drawMachine(), listing.hasFailed && listing.loaded.length === 0 && listOrders(), ...[...machines.keys()].map(countOrders)]);
+  const query = listQuery();
+  const hasMoved = !listing.isLoading && String(query) !== String(listing.listed);
+  await Promise.all([drawMachine(), listing.hasFailed && listing.loaded.length === 0 ? listOrders() : hasMoved && refreshList(query),
+    ...[...machines.keys()].map(countOrders)]);
   drawCounts();
 }
 

@@ -8,7 +8,7 @@ import { throttle } from '../../components/alerts.js';
 import { $ } from '../../components/dom.js';
 import { drawOldStates, drawTabs, markPicture } from './diagram.js';
 import { describeCount, listing } from './listing.js';
-import { SELECTION_MAX, filterKey, isCountedByListing, isFiltered, listQuery, readOrders } from './query.js';
+import { SELECTION_MAX, filterKey, isCountedByListing, isFiltered, readOrders } from './query.js';
 
 const COUNTED_MAX = 1000; // The cluster cannot count by time or range, so the page reads up to this many orders and counts them.
 
@@ -22,7 +22,7 @@ async function countListed(query, isWanted) {
 /* A count of all states can end before it reaches the selected one, as with a few overdue orders among many ended ones.
  * That state is then counted alone, and becomes `exactState` if this succeeds. */
 async function countByListing(isWanted) {
-  const query = listQuery();
+  const query = listing.listed;
   const state = query.get('state');
   const all = await countListed(new URLSearchParams([...query].filter(([name]) => name !== 'state')), isWanted);
   if (all.complete || !state || !isWanted()) return all;
@@ -31,14 +31,17 @@ async function countByListing(isWanted) {
   return { states: { ...all.states, [state]: own.total }, total, complete: false, exactState: own.complete ? state : null };
 }
 
+let countTurns = 0; // A slow count must not replace a later one, whose relative bounds have moved.
+
 export async function countFiltered() {
   const { machine, match } = chosen;
   const key = filterKey();
+  const turn = ++countTurns;
   if (shown !== 'orders' || !isFiltered() || !machines.has(machine)) return;
   const counts = await (isCountedByListing() ? countByListing(() => key === filterKey())
     : callGateway(`/machines/${path(machine)}/counts?${new URLSearchParams({ match })}`));
-  if (key !== filterKey()) return;
-  listing.filtered = { key, counts };
+  if (key !== filterKey() || turn < listing.filtered.turn) return;
+  listing.filtered = { key, counts, turn };
   drawCounts();
 }
 

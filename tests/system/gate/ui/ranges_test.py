@@ -90,16 +90,40 @@ class Ranges(finding.FindingTest):
         self.open("invoice", "6 loaded")
         self.tap("th button", "total")
         self.lists("late", "dawn", "soon", "dusk")
-        for text, orders in ("500.00 EUR", ["late"]), ("-2,50", ["late", "dawn", "soon", "dusk"]):
+        for text, orders in ("500.00 EUR", ["late"]), ("-2,50", ["late", "dawn", "dusk"]):
             self.enter("#numbers [name=at_least]", text)
             self.browser.press("Enter")
             self.lists(*orders)
         self.enter("#numbers [name=below]", "1,250")
         self.browser.press("Enter")
         self.see("ambiguous", "#bounds-problem")
-        self.open("invoice?by=total&range=700/701&currency=JPY", "Currencies are not converted")
+        self.open("invoice?by=total&range=700/701&currency=JPY", "Only orders in JPY are listed")
         self.lists("soon")
         self.assertEqual(self.browser.run("document.querySelector('#numbers [name=below]').value"), "701")
+
+    def test_a_range_of_money_has_only_its_currency(self):
+        self.must("PUT", "/machines", INVOICE.replace("invoice", "bill"))
+        for first in range(0, 600, 200):
+            self.create("bill", {f"huf-{n}": {"total": 1_000_000, "currency": "HUF"}
+                                 for n in range(first, first + 200)})
+        self.create("bill", {"upper": {"total": 60_000, "currency": "EUR"}, "none": {"total": 55_000},
+                             "lower": {"total": 50_000, "currency": "eur"},
+                             "small": {"total": 100, "currency": "EUR"}})
+        self.open("bill?by=-total&range=50000/&currency=EUR", "are not in EUR", width=390)
+        self.see("2 found", "#total")
+        self.assertEqual(self.texts("#numbers option"), ["EUR", "HUF"])
+        self.picture("currency")
+        self.tap("#more")
+        self.lists("upper", "lower")
+        self.assertEqual([row["id"] for row in self.export()], ["upper", "lower"])
+        self.tap("#rows input", "upper")
+        self.tap("#rows input", "lower")
+        self.tap("#selection button", "pay")
+        self.see("Send to 2 orders", "#ask")
+        self.see("1100.00 EUR", "#sums")
+        self.tap("#ask button", "Close")
+        self.browser.run("$('#numbers select').value = 'HUF'; $('#numbers').onchange()")
+        self.see("600 found", "#total")
 
     def test_a_phone_shows_the_value_that_sorts_the_list(self):
         self.open("invoice", "6 loaded", width=375)

@@ -15,6 +15,7 @@ export const listing = {
   listedKey: null,   // Its filters in the URL, or null if the list must be read again.
   cursor: null,
   loaded: [],        // The orders of the list, each with its `outline`.
+  otherCurrencies: [], // Those of the orders that the last page has omitted for their currency.
   isLoading: false,
   hasFailed: false,  // A request for the list has failed.
   rejection: null,   // The reason, if the cluster has rejected the list's filters.

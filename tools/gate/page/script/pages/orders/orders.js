@@ -13,7 +13,7 @@ import { showNote } from '../../components/tables.js';
 import { drawMachine, drawTabs, revealTab } from './diagram.js';
 import { drawFilters } from './filters.js';
 import { focusList, isReading, listing, matchingOrders, selection, shownOrders } from './listing.js';
-import { INDEX_INCOMPLETE, SELECTION_MAX, listKey, listQuery, readFailing, readOrders, sortedName } from './query.js';
+import { INDEX_INCOMPLETE, SELECTION_MAX, currencyIn, listCurrency, listKey, listQuery, readFailing, readOrders, sortedName } from './query.js';
 import { drawRange } from './range.js';
 import { drawRows } from './rows.js';
 import { deselectHidden, drawGroups, drawSelection } from './selection.js';
@@ -34,6 +34,7 @@ function describeList(isEmpty) {
   if (listing.isPartial && !chosen.failing) return INDEX_INCOMPLETE;
   if (listing.isPartial) return `Only the oldest and the newest ${SELECTION_MAX / 2} orders of each state were examined. Filter by time to examine others.`;
   if (isLiveOnly() && listing.cursor === null) return `Only live orders can be found by ${match.split('=')[0]}, because it is not indexed.`;
+  if (isEmpty && listing.cursor !== null) return `The first orders of this range are not in ${listCurrency()}. Press “Show more” to search the others.`;
   if (isEmpty) return match || time || chosen.by || chosen.failing ? 'No orders match these filters.' : state ? 'There are no orders in this state.' : 'This machine has no orders yet.';
   if (chosen.reason && listing.cursor !== null) return `Only the ${number(listing.loaded.length)} loaded orders were searched for this reason. Load more to search the others.`;
   if (shownOrders().length === 0) return 'No order in this list has such a reason.';
@@ -79,7 +80,8 @@ async function readPage(query, from, limit, isWanted) {
 async function showPage(before, page) {
   const ids = new Set(before.map(({ id }) => id));
   const orders = [...before, ...page.orders.filter(({ id }) => !ids.has(id))];
-  Object.assign(listing, { loaded: orders, cursor: page.cursor, isPartial: Boolean(page.isPartial), isLoading: false, hasFailed: false });
+  Object.assign(listing, { loaded: orders, cursor: page.cursor, isPartial: Boolean(page.isPartial), otherCurrencies: page.otherCurrencies ?? [],
+    isLoading: false, hasFailed: false });
   drawList();
   await readReasons();
 }
@@ -107,7 +109,7 @@ export async function listOrders() {
   listing.listedKey = shown === 'orders' ? listKey() : null;
   if (!listing.listedKey) return;
   const query = listQuery();
-  Object.assign(listing, { listed: query, loaded: [], cursor: null, isLoading: true, hasFailed: false, outdated: false });
+  Object.assign(listing, { listed: query, loaded: [], otherCurrencies: [], cursor: null, isLoading: true, hasFailed: false, outdated: false });
   selection.clear();
   drawList();
   await Promise.all([countFiltered(), offerReload(async () => {
@@ -213,7 +215,7 @@ export function updateRow(current) {
   if (!old || !listing.listedKey) return;
   const { state, match, by, time, failing } = JSON.parse(listing.listedKey);
   const names = [match?.split('=')[0], by && listing.listed.get('by')].filter(Boolean);
-  const matched = (one) => formatValue(names.map((name) => storedValue(one, name)));
+  const matched = (one) => formatValue([...names.map((name) => storedValue(one, name)), listing.listed.has('currency') && currencyIn(one, names.at(-1))]);
   const leaves = matched(old) !== matched(current) || (state && state !== current.state) || ((time || failing) && old.entered_at !== current.entered_at);
   selection.delete(old.id);
   listing.loaded = listing.loaded.flatMap((one) => (one !== old ? [one] : leaves ? [] : [current]));

@@ -1,16 +1,15 @@
 // The controls that limit the list to a range of the attribute by which it is sorted.
 
 import { choose, chosen } from '../../base/address.js';
-import { attributeOf, fitsType } from '../../base/attributes.js';
+import { fitsType } from '../../base/attributes.js';
 import { groupBy } from '../../base/common.js';
 import { TIME_ZONE } from '../../base/format.js';
-import { storedName } from '../../base/machines.js';
 import { DECIMALS, currencyOf, formatAmount, parseMoney } from '../../base/money.js';
 import { rangeBounds } from '../../base/ranges.js';
 import { $, element } from '../../components/dom.js';
 import { focusList, listing } from './listing.js';
 import { PeriodFields } from './period.js';
-import { sortedName } from './query.js';
+import { currencyIn, listCurrency, sortedName } from './query.js';
 import { sortedAttribute } from './sorting.js';
 
 const NUMBER_BOUNDS = { at_least: 'At least', below: 'Below' };
@@ -63,8 +62,8 @@ function drawCurrencies(attribute) {
   if (key !== currenciesOf) select.replaceChildren();
   currenciesOf = key;
   const varies = Boolean(attribute?.money?.attribute);
-  const own = (one) => currencyOf(attributeOf(one.outline, storedName(one, attribute.name)), one.attributes);
-  const listed = varies && listing.listed?.get('machine') === chosen.machine ? groupBy(listing.loaded, own).map(([code]) => code) : [];
+  const listed = varies && listing.listed?.get('machine') === chosen.machine
+    ? [...groupBy(listing.loaded, (one) => currencyIn(one, attribute.name)).map(([code]) => code), ...listing.otherCurrencies] : [];
   const codes = varies ? [chosen.currency, ...listed] : [currencyOf(attribute, {})];
   for (const value of codes) {
     if (DECIMALS.has(value) && ![...select.options].some((option) => option.value === value)) select.append(element('option', { value }, value));
@@ -79,7 +78,8 @@ function drawCurrencies(attribute) {
 function describeRange(attribute) {
   return [`Orders without ${sortedName()} are hidden.`,
     chosen.range === 'today' && `“Today” is the day in ${TIME_ZONE}.`,
-    attribute?.money?.attribute && 'Currencies are not converted: the list compares minor units, such as cents.'].filter(Boolean).join(' ');
+    listCurrency() ? `Only orders in ${listCurrency()} are listed.`
+      : attribute?.money?.attribute && 'Currencies are not converted: the list compares minor units, such as cents.'].filter(Boolean).join(' ');
 }
 
 let drawnRange = null;
@@ -89,7 +89,7 @@ export function drawRange() {
   const isDate = attribute?.type === 'timestamp';
   drawCurrencies(attribute);
   // The list also redraws after events, which must not reset a half-typed bound.
-  const key = JSON.stringify([chosen.machine, sortedName(), chosen.range, attribute, rangeCurrency()]);
+  const key = JSON.stringify([chosen.machine, sortedName(), chosen.range, attribute, rangeCurrency(), listCurrency()]);
   if (key === drawnRange) return;
   drawnRange = key;
   $('#bounds').hidden = !chosen.by;

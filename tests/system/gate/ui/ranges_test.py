@@ -199,11 +199,27 @@ class Ranges(finding.FindingTest):
         self.assertEqual(self.browser.run("location.hash"), "#invoice")
         self.tap("#results a")
         self.lists("soon")
-        self.find("+4366")  # An exact match needs no other.
-        self.lists("never")
+        self.find("+4366")
+        self.see("“+4366” was found", "#missed")
+        self.assertCountEqual([text.split(" phone ")[1] for text in self.texts("#results a")],
+                              ["+4366", "+43 664 <b>1</b>", "+43 665 2"])
+        self.find("+436652")  # The only candidate.
+        self.lists("far")
         self.find("(")
         self.see("No order has the id “(”", "#missed")
         self.assertNotIn("Only whole values", self.text("#missed"))
+
+    def test_the_start_of_a_phone_number_opens_no_amount(self):
+        self.must("PUT", "/machines", INVOICE.replace("invoice", "call"))
+        self.create("call", {"stranger": {"total": 66455, "currency": "EUR"},
+                             "caller": {"phone": "0664 55 123"}, "local": {"phone": "66455-9"}})
+        self.open("call", "3 loaded", width=390)
+        for text, offers in ("066455", ["phone 0664 55 123"]), ("66455", ["total 66455", "phone 66455-9"]):
+            self.find(text)
+            self.see(f"These values begin with “{text}”", "#missed")
+            self.assertEqual([one.split(" with ")[1] for one in self.texts("#results a")], offers)
+            self.assertEqual(self.browser.run("location.hash"), "#call")
+        self.picture("search")
 
     def test_searches_for_dates(self):
         self.open("invoice", "6 loaded")

@@ -1,7 +1,7 @@
-// Finds orders by id, or by the value of any indexed attribute. Without a match, it offers values that begin with the text.
+// Finds orders by id, or by the value of any indexed attribute. It also offers values that begin with the text.
 
 import { WHOLE_LIST, choose, watchAddress } from '../base/address.js';
-import { findable, fitsType } from '../base/attributes.js';
+import { findable, fitsType, looseForm } from '../base/attributes.js';
 import { ID_BYTES_MAX, isNumericId } from '../base/common.js';
 import { callGateway } from '../base/gateway.js';
 import { findMachines, findOutlines, machines, mayHaveOrders, storedValue } from '../base/machines.js';
@@ -12,7 +12,8 @@ import { describeMatches, linkToMatches, linkToView, stateOf } from '../componen
 import { clearNotices, showNotice } from '../components/notices.js';
 import { INDEX_INCOMPLETE, readOrders } from './orders/query.js';
 
-const PREFIX_ORDERS = 10; // Orders that a search by prefix reads from each attribute.
+const PREFIX_ORDERS = 100; // Orders that a search by prefix reads from each attribute,
+const PREFIX_VALUES = 10;  // and the values that it offers.
 const MICROSECONDS = /^-?\d{15,}$/; // A shorter number is hardly meant as a time.
 const LIKE_DATE = /^\d{1,4}[./-] ?\d\d?([./-]|$)|^\d\d?\W+\p{L}{3}|^\p{L}{3,9}\.? \d\d?\b/u;
 const LIKE_AMOUNT = /^\D{0,4}\d[\d.,' ]*[.,]\d{1,4}\D{0,4}$|^\p{Sc}|\d ?(\p{Sc}|[A-Z]{3})$/u;
@@ -26,7 +27,8 @@ async function findPlaces() {
 
 /* Returns the filters of the list that has the text in an attribute, or null if the text cannot be such a value. */
 function filtersFor(place, text) {
-  const { machine, name, type, indexed } = place;
+  const { machine, name, type, indexed, money } = place;
+  if (money && /^0\d/.test(text)) return null; // This is how a phone number begins.
   const range = type === 'timestamp' && rangeOfDate(text);
   if (range) return indexed ? { by: name, range } : { match: `${name}=${rangeBounds(range)[0] || text}` };
   const mayBeOld = type === 'enum' && machines.get(machine).versionCount > 1; // Orders keep values that a later version drops.
@@ -66,14 +68,15 @@ async function findMatches(search) {
   };
 }
 
-/* Returns the values of a loose attribute that begin with the text. Sends one request, however short its page is. */
+/* Returns the longer values of a loose attribute that begin with the text. Sends one request, however short its page is. */
 async function findBeginnings(search, { machine, name }) {
-  const { text, gaps } = search;
+  const { text, prefixGaps: gaps } = search;
   try {
     const page = await callGateway(`/orders?${new URLSearchParams({ machine, by: name, prefix: text, limit: PREFIX_ORDERS })}`);
     if (page.complete === false) gaps.add(INDEX_INCOMPLETE);
-    if (page.cursor !== null) gaps.add(`More values of ${name} in “${machine}” may begin like this. Enter more characters.`);
-    return [...new Set(page.orders.map((one) => storedValue(one, name)))].filter((value) => value !== null).map((value) => ({ machine, name, value }));
+    const values = [...new Set(page.orders.map((one) => storedValue(one, name)))].filter((value) => value !== null && looseForm(String(value)) !== looseForm(text));
+    if (page.cursor !== null || values.length > PREFIX_VALUES) gaps.add(`More values of ${name} in “${machine}” may begin like this. Enter more characters.`);
+    return values.slice(0, PREFIX_VALUES).map((value) => ({ machine, name, value }));
   } catch (error) {
     if (![400, 403, 404].includes(error.status)) throw error;
     // The text cannot be a prefix if it is too long, or has only characters that a loose index ignores.
@@ -109,15 +112,16 @@ function describeUnsearched({ text }, { skippedDates: dates, skippedAmounts: amo
 
 const matchView = ({ machine, filters }) => ({ ...WHOLE_LIST, machine, ...filters });
 
-/* Opens the only result. If the text can mean several things, such as an order and a customer, the user must choose. */
+/* Opens the only result. If the text can mean several things, such as an order and a customer, or an amount and the start
+ * of a phone number, the user must choose. */
 function showResults(search, order, found, beginnings) {
   const { matches, searched, liveOnly } = found;
-  const { text, gaps } = search;
+  const { text, gaps, prefixGaps } = search;
   const isOnlyOrder = order && matches.length === 0 && gaps.size === 0;
   if (isOnlyOrder) {
     choose({ machine: order.machine, order: order.id, show: null });
     $('#order-title').focus();
-  } else if (!order && matches.length === 1) {
+  } else if (!order && matches.length === 1 && beginnings.length === 0 && prefixGaps.size === 0) {
     choose(matchView(matches[0]));
   } else if (order || matches.length > 0) {
     showNotice(element('b', {}, `“${text}” was found. Select a match:`), element('ul', { id: 'results' },
@@ -137,7 +141,7 @@ function showResults(search, order, found, beginnings) {
       searched.length > 0 && ` No order has ${text} as its ${searched.join(' or ')}.`, describeLiveOnly(liveOnly));
   }
   if (rights.machines?.length > 0 && (!isOnlyOrder || isNumericId(text))) showNotice('Only the machines that you may read were searched.');
-  for (const gap of gaps) showNotice(gap);
+  for (const gap of new Set([...gaps, ...prefixGaps])) showNotice(gap);
 }
 
 /* Names the searched attributes in the field, and below it, where a long list is not cut off. */
@@ -154,15 +158,14 @@ export async function describeSearch() {
 let latestSearch = null;
 
 export async function findOrders(text) {
-  const search = { text, gaps: new Set(), isForbidden: false }; // `gaps` has the reasons why results may be missing.
+  const search = { text, gaps: new Set(), prefixGaps: new Set(), isForbidden: false }; // The gaps are the reasons why results may be missing.
   const isWanted = watchAddress();
   latestSearch = search;
   clearNotices();
   $('#searching').textContent = 'Searching…';
   try {
     const [order, found] = await Promise.all([findById(search), findMatches(search)]);
-    const isFound = order || found.matches.length > 0;
-    const beginnings = isFound ? [] : (await Promise.all(found.loose.map((place) => findBeginnings(search, place)))).flat();
+    const beginnings = (await Promise.all(found.loose.map((place) => findBeginnings(search, place)))).flat();
     await describeSearch();
     if (search === latestSearch && isWanted()) showResults(search, order, found, beginnings);
   } finally {

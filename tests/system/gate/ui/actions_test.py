@@ -87,6 +87,21 @@ class Actions(finding.FindingTest):
         harness.eventually(lambda: not self.browser.run("$('#ask').open"))
         self.assertEqual(self.capacity("mug"), 8)
 
+    def test_creating_an_item_is_a_separate_step(self):
+        self.must("PUT", "/resources/stock/teapot-blue", {"capacity": 4})
+        self.open("sale?show=resources&name=teapot", "teapot-blue", width=390)
+        self.assertEqual(self.texts("#resources .expander"), ["teapot-blue"])
+        self.picture("partial")
+        self.tap("#new-item", "New item “teapot”")
+        self.see("Create the item “teapot”? No item has this name.", "#ask")
+        self.picture("new-item")
+        self.tap("#ask button", "Book")
+        self.see("The capacity is 0", "#ask")
+        self.fill(pieces="2", reason="a new article")
+        self.tap("#ask .main")
+        self.see("2 of 2 free", "#resources")
+        self.assertTrue(self.browser.run("$('#new-item').hidden"))
+
     def test_skip_and_retry_say_that_a_colleague_was_faster(self):
         self.must("PUT", "/consumers/mail", {"retry_ms": []})
         self.create("sale", {"letter-1": {}, "letter-2": {}})

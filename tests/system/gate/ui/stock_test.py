@@ -95,7 +95,12 @@ class Stock(page.PageTest):
         self.select("#resources select", "stock")
         self.browser.run(f"document.querySelector('#resources input').value = {json.dumps(name)}")
         self.click("#resources form button")
-        harness.eventually(lambda: self.text("#resources tbody").startswith(name), what=f"{name} in the list")
+        harness.eventually(lambda: self.text("#resources tbody").startswith(name)
+                           or name in self.text("#new-item"), what=f"{name} in the list")
+        if name in self.text("#new-item"):
+            self.click("#new-item")
+            self.click("#ask button", button)
+            return
         self.click("#resources .expander", name)
         self.see(button, "#resources .inner")
         self.click("#resources .inner button", button)

@@ -195,7 +195,7 @@ class Shop(layout_test.LayoutTest):
         self.find_item("mug-4")
         self.see("Only the first 100 matches are shown.", "#resources")
         self.find_item("teapot-red")
-        self.see("teapot-red Not in the inventory", "#resources")
+        self.see("No name contains “teapot-red”.", "#resources")
 
         self.put_items([f"BOWL-{n}" for n in range(5001)])
         self.find_item("teapot")

@@ -8,6 +8,7 @@ import { ownValue } from '../../base/json.js';
 import { countOrders, findOutlines, machines, outlineOf } from '../../base/machines.js';
 import { can, rights } from '../../base/rights.js';
 import { showError } from '../../components/alerts.js';
+import { closeButtons, showDialog } from '../../components/dialog.js';
 import { $, element } from '../../components/dom.js';
 import { replaceContent, replaceItems } from '../../components/focus.js';
 import { confirmChange, refusal } from '../../components/forms/changes.js';
@@ -100,18 +101,26 @@ function confirmCapacity(kind, one) {
   });
 }
 
+const capacityButton = (kind, one) => can('amend') && element('button', { type: 'button', onclick: () => confirmCapacity(kind, one) }, 'Set capacity…');
+
+/* An item exists from its first booking or capacity on. Any name would accept those, so the user must first ask for it. */
+function drawCreation(kind, one) {
+  const buttons = one ? [isArticle(one) && bookButton(kind, one.name, 'Book a count or delivery…'), capacityButton(kind, one)].filter(Boolean) : [];
+  const onclick = () => showDialog(`Create the item “${one.name}”?`,
+    element('p', {}, 'No item has this name. Check its spelling: orders must use exactly this name, and an item cannot be deleted.',
+      one.capacity > 0 && ` Until you create it, it has the default capacity of ${number(one.capacity)}.`), closeButtons(...buttons));
+  Object.assign($('#new-item'), { hidden: buttons.length === 0, textContent: one ? `New item “${one.name}”…` : 'New item…', onclick });
+}
+
 async function resourceRows(kind, one) {
   const free = one.capacity === 1 && one.held <= 1 ? (one.held ? `taken${one.held_by ? ` by ${one.held_by}` : ''}` : 'free') : `${number(one.available)} of ${number(one.capacity)} free`;
-  const capacityButton = can('amend') && element('button', { type: 'button', onclick: () => confirmCapacity(kind, one) }, 'Set capacity…');
   const articleButtons = isArticle(one) ? [element('button', { type: 'button',
     onclick: () => showArticleHistory(kind, one.name).catch(showError) }, 'History'), bookButton(kind, one.name, 'Book a count, loss or delivery…')] : [];
   const bar = element('progress', { max: Number(one.capacity) || 1, value: Number(one.available), 'aria-hidden': 'true' });
-  const cells = one.isUnlisted
-    ? [tableCell(''), tableCell(''), tableCell('corner soft', `Not in the inventory under this name${one.capacity > 0 ? `; the default capacity is ${number(one.capacity)}` : ''}`)]
-    : [labelledCell('capacity', 'number', number(one.capacity)), labelledCell('reserved', 'number', number(one.held)),
-      tableCell(`corner ${one.available === 0 ? 'bad' : 'soft'}`, bar, free)];
+  const cells = [labelledCell('capacity', 'number', number(one.capacity)), labelledCell('reserved', 'number', number(one.held)),
+    tableCell(`corner ${one.available === 0 ? 'bad' : 'soft'}`, bar, free)];
   return expandableRows(one.name, cells,
-    chosen.open === one.name && holdersList(await findHolders(kind, one), one.held, [...articleButtons, capacityButton]));
+    chosen.open === one.name && holdersList(await findHolders(kind, one), one.held, [...articleButtons, capacityButton(kind, one)]));
 }
 
 async function readResources(kind, text, after) {
@@ -143,19 +152,20 @@ async function listResources(kind, text, isWanted) {
   return { resources, searched, common, isFull: found.length >= rowsMax, isComplete: next === null && resources.length === found.length };
 }
 
-/* Like listResources(), but puts the resource with exactly this name first, even if the search has not reached it. */
+/* Like listResources(), but puts the resource with exactly this name first, even if the search has not reached it.
+ * If it does not exist, `unlisted` is the resource that the user may create. */
 async function findResources(kind, name, isWanted) {
   const [exact, page] = await Promise.all([callGateway(`/resources/${path(kind, name)}`), listResources(kind, name, isWanted)]);
   const similar = page.resources.filter((one) => one.name !== name);
   // The cluster returns the default capacity for any name.
   const exists = similar.length < page.resources.length || exact.held > 0 || exact.capacity !== (page.common?.capacity ?? (isArticle(exact) ? 0 : 1));
-  // A new item needs a row for its first delivery, but another spelling of an existing one must not get any.
+  // Another spelling of an existing item must not become a second one.
   const isNew = !exists && page.isComplete && !similar.some((one) => one.name.toLowerCase() === name.toLowerCase());
-  return { ...page, resources: [...(exists ? [exact] : []), ...similar, ...(isNew ? [{ ...exact, isUnlisted: true }] : [])] };
+  return { ...page, resources: [...(exists ? [exact] : []), ...similar], unlisted: isNew ? exact : null };
 }
 
 function describeResources({ resources, searched, isFull, isComplete }, name) {
-  if (isComplete) return resources.length === 0 ? 'There are no resources of this kind.' : '';
+  if (isComplete) return resources.length > 0 ? '' : name ? `No name contains “${name}”.` : 'There are no resources of this kind.';
   return isFull ? `Only the first ${number(resources.length)} ${name ? 'matches' : 'names'} are shown.` : `Only the first ${number(searched)} names were searched.`;
 }
 
@@ -177,6 +187,7 @@ export async function drawResources() {
     replaceContent($('#resources tbody'));
     showNote('resources', name ? 'Searching…' : 'Loading…', 'loading');
     $('#resources .more').hidden = true;
+    drawCreation(kind, null);
   }
   const steps = resourcePages;
   const isWanted = () => isSameAddress() && steps === resourcePages;
@@ -185,6 +196,7 @@ export async function drawResources() {
   if (!isWanted()) return;
   replaceItems($('#resources tbody'), ...rows.flat());
   showNote('resources', describeResources(page, name));
+  drawCreation(kind, page.unlisted);
   Object.assign($('#resources .more'), { hidden: page.isComplete, textContent: page.isFull ? 'Show more' : 'Search more' });
 }
 

@@ -60,6 +60,7 @@ class FindingTest(page.PageTest):
                    what=f"{orders} in the list")
 
     def export(self):
-        self.browser.run("window.saved = null; saveFile = (name, type, text) => { window.saved = text; }")
+        self.browser.run("window.saved = null; "
+                         "saveFile = (name, type, text) => { window.saved = text; window.savedAs = name; }")
         self.tap("#export")
         return list(csv.DictReader(io.StringIO(eventually(lambda: self.browser.run("saved"))[1:])))

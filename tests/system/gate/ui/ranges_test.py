@@ -116,6 +116,7 @@ class Ranges(finding.FindingTest):
         self.tap("#more")
         self.lists("upper", "lower")
         self.assertEqual([row["id"] for row in self.export()], ["upper", "lower"])
+        self.assertRegex(self.browser.run("savedAs"), r"^bill-total-EUR-\d{4}-\d\d-\d\d-\d{6}\.csv$")
         self.tap("#rows input", "upper")
         self.tap("#rows input", "lower")
         self.tap("#selection button", "pay")

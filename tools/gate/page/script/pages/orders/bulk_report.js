@@ -1,7 +1,7 @@
 // Describes the preview and the result of a bulk send (bulk.js).
 
 import { groupBy } from '../../base/common.js';
-import { forCsv, forSheet } from '../../base/csv.js';
+import { csvName, forCsv, forSheet } from '../../base/csv.js';
 import { count, number } from '../../base/format.js';
 import { path } from '../../base/gateway.js';
 import { element, saveFile } from '../../components/dom.js';
@@ -50,7 +50,7 @@ export async function describeBulkPreview(bulk) {
 
 function saveBulkReport({ event, items }) {
   const rows = [['id', 'outcome', 'why'], ...items.map(({ target, status, why }) => [forSheet(target.id), OUTCOMES[status], why ? forSheet(why) : ''])];
-  saveFile(`${event}-report.csv`, 'text/csv', `\ufeff${rows.map((row) => `${row.map(forCsv).join(',')}\n`).join('')}`);
+  saveFile(csvName(event, 'report'), 'text/csv', `\ufeff${rows.map((row) => `${row.map(forCsv).join(',')}\n`).join('')}`);
 }
 
 export function describeBulkResult(bulk) {

@@ -2,7 +2,7 @@
 
 import { chosen } from '../../base/address.js';
 import { typeOf } from '../../base/attributes.js';
-import { forCsv, forSheet } from '../../base/csv.js';
+import { csvName, forCsv, forSheet } from '../../base/csv.js';
 import { count, formatIso, number } from '../../base/format.js';
 import { Problem } from '../../base/gateway.js';
 import { formatValue, ownValue } from '../../base/json.js';
@@ -66,8 +66,7 @@ export async function exportOrders() {
     const isLoadedOnly = Boolean(chosen.failing) || isNarrowed(); // The cluster has neither filter.
     const isComplete = isLoadedOnly || (await collectOrders(query, found) && await collectMoved(query, found));
     const orders = isLoadedOnly ? shownOrders() : [...found.values()];
-    const name = [machine, state, new Date().toISOString().slice(0, 10)].filter(Boolean).join('-').replace(/[^\w.-]/g, '_');
-    saveFile(`${name}.csv`, 'text/csv', `\ufeff${makeTable(orders, machines.get(machine)?.outline)}`);
+    saveFile(csvName(machine, state, query.get('by'), query.get('currency')), 'text/csv', `\ufeff${makeTable(orders, machines.get(machine)?.outline)}`);
     const warning = !isComplete ? `The file has the first ${number(orders.length)} orders of this list. \`quorderctl order export\` exports all of them.`
       : isLoadedOnly && (listing.cursor !== null || listing.isPartial || isReading()) && 'The file has only the listed orders. Orders that are not loaded may match too.';
     if (warning) showNotice(warning);

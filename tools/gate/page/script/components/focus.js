@@ -1,4 +1,4 @@
-// Keeps the focus through redraws. The tab key stops once per list, and the arrow keys move inside it.
+// Keeps the focus and scroll positions through redraws. The tab key stops once per list, and the arrow keys move inside it.
 
 import { $ } from './dom.js';
 
@@ -18,14 +18,16 @@ export function setTabStop(list) {
 export const pageTitle = () => $('.page:not([hidden]) h1');
 
 /* Replaces the content of a part of the page. The focus stays on the link or button that had it, or else moves
- * to the page's title. */
+ * to the page's title. Elements of the class `scrolls` need an id, and keep their positions. */
 export function replaceContent(part, ...content) {
   const nameOf = (one) => one.dataset.key || one.getAttribute('href') || one.textContent || one.ariaLabel;
   const focus = part.contains(document.activeElement) && document.activeElement;
   const alike = () => [...part.querySelectorAll('a, button, input, [data-key]')].filter((one) => nameOf(one) === name);
   const name = focus && nameOf(focus);
   const place = focus && alike().indexOf(focus);
+  const positions = [...part.querySelectorAll('.scrolls')].map(({ id, scrollLeft, scrollTop }) => [id, scrollLeft, scrollTop]);
   part.replaceChildren(...content.filter(Boolean));
+  for (const [id, left, top] of positions) document.getElementById(id)?.scrollTo(left, top);
   if (focus) (alike()[place] ?? pageTitle())?.focus({ preventScroll: true });
 }
 

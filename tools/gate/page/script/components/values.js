@@ -6,6 +6,7 @@ import { isMap, isNumber, ownValue } from '../base/json.js';
 import { latestName, machines } from '../base/machines.js';
 import { currencyOf } from '../base/money.js';
 import { element } from './dom.js';
+import { itemFilter } from './filter.js';
 import { linkTo, linkToMatches, stateOf } from './links.js';
 
 const COLUMNS_MAX = 32; // A list whose items have more different fields than this is shown as text.
@@ -45,11 +46,17 @@ export function tabulate(value, type) {
   return { titles, rows, looks: titles.map((_, column) => (rows.every((row) => row[column] === null || isNumber(row[column])) ? 'number' : '')) };
 }
 
+/* Returns the `dd` with the table of an attribute. A redraw finds the earlier one, and keeps its filter. */
 function tableElement(name, { titles, rows, looks }, mentioned) {
   const cell = (value, column) => element('td', { className: looks[column] }, ...(value === null ? [] : valueContent(value, 'map', mentioned)));
-  return element('table', { 'aria-label': name },
-    element('thead', {}, element('tr', {}, ...titles.map((title, column) => element('th', { scope: 'col', className: looks[column] }, title)))),
-    element('tbody', {}, ...rows.map((row) => element('tr', {}, ...row.map(cell)))));
+  const lines = rows.map((row) => element('tr', {}, ...row.map(cell)));
+  const items = lines.map((line) => ({ text: [...line.cells].map(({ textContent }) => textContent).join(' '), nodes: [line] }));
+  const id = `items-${name}`;
+  return element('dd', { id, className: 'items scrolls', tabIndex: 0, 'data-key': id },
+    itemFilter(name, items, document.getElementById(id)?.querySelector('input')?.value),
+    element('table', { 'aria-label': name },
+      element('thead', {}, element('tr', {}, ...titles.map((title, column) => element('th', { scope: 'col', className: looks[column] }, title)))),
+      element('tbody', {}, ...lines)));
 }
 
 /* Returns the `dt` and the `dd` of an attribute. */
@@ -59,7 +66,7 @@ export function attributeElements(order, name, mentioned) {
   const currency = currencyOf(attributeOf(outline, name), values);
   const value = currency ? withCurrency(values[name], currency) : values[name];
   const table = tabulate(value, type);
-  if (table) return [element('dt', { className: 'items' }, name), element('dd', { className: 'items', tabIndex: 0 }, tableElement(name, table, mentioned))];
+  if (table) return [element('dt', { className: 'items' }, name), tableElement(name, table, mentioned)];
   const lines = isMap(value) ? Object.entries(value).map(([key, part]) =>
     element('div', {}, element('span', { className: 'soft' }, `${key}: `), ...valueContent(part, 'map', mentioned))) : [];
   return [element('dt', {}, name), element('dd', { className: 'whole' }, ...(lines.length > 0 ? lines : valueContent(value, type, mentioned, matchLinker(order, name))))];

@@ -6,6 +6,7 @@
 
 import { isMap, isNumber, jsonOf } from '../../base/json.js';
 import { element } from '../dom.js';
+import { itemFilter, markEdited } from '../filter.js';
 import { InputError, TYPES, controlName, labelled, moneyEditor } from './inputs.js';
 
 const NUMBER_FIELD = { inputMode: 'decimal', pattern: '-?(0|[1-9]\\d*)(\\.\\d+)?([eE][+\\-]?\\d+)?', title: 'A number, such as 12 or 0.5' };
@@ -81,6 +82,13 @@ function newEntryEditor(type, isTaken, currency) {
   return { nodes: [element('div', { className: 'entry', oninput }, key, ...nodes)], key: () => key.value, read };
 }
 
+/* Many entries scroll below a filter, so that the other fields of the form stay in sight. */
+function entryElements(name, editors) {
+  const rows = editors.flatMap(({ nodes }) => nodes);
+  const filter = itemFilter(name, editors.map(({ key, nodes }) => ({ text: key(), nodes })));
+  return filter ? [filter, element('div', { className: 'entries', oninput: markEdited }, ...rows)] : rows;
+}
+
 /* Returns an editor that groups the editors of a field's entries, and lets the user add entries. */
 export function groupEditor({ attribute: { name, type }, needed }, editors, currency) {
   const isTaken = (key) => editors.filter((one) => one.key() === key).length > 1;
@@ -91,7 +99,7 @@ export function groupEditor({ attribute: { name, type }, needed }, editors, curr
     target.previousSibling.firstChild.focus();
   };
   if (needed && editors.length === 0) add();
-  const group = element('fieldset', { name: controlName(name) }, element('legend', {}, name), ...editors.flatMap(({ nodes }) => nodes),
+  const group = element('fieldset', { name: controlName(name) }, element('legend', {}, name), ...entryElements(name, editors),
     element('button', { type: 'button', className: 'quiet', onclick }, type === 'map' ? 'Add a field' : 'Add an item'));
   const read = () => {
     const json = readEntries(editors);

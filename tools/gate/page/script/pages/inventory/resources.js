@@ -71,7 +71,7 @@ function holdersList(holders, held, buttons) {
   const found = heldBy(holders);
   return element('div', { className: 'inner' },
     holders.length > 0 && element('h2', {}, 'Reserved by'),
-    holders.length > 0 && element('ul', { className: 'holders' }, ...holders.map((one) => element('li', { className: 'pair' },
+    holders.length > 0 && element('ul', { id: 'holders', className: 'holders scrolls' }, ...holders.map((one) => element('li', { className: 'pair' },
       element('span', {}, linkTo(one.id, one.machine), stateOf(one)), element('span', { className: 'number' }, number(one.amount))))),
     held === 0 && element('p', { className: 'soft small' }, 'No order holds it.'),
     found < held && element('p', { className: 'soft small' }, `The orders for ${number(BigInt(held) - BigInt(found))} of the ${number(held)} reserved are not listed. `,

@@ -37,12 +37,11 @@ class FindingTest(page.PageTest):
 
     @classmethod
     def fail_events(cls, consumer, count):
-        """Fails the next events of a consumer, and returns the first page of its failed ones."""
-        while count > 0:
+        """Fails events until a consumer has `count` dead letters, and returns the first ones."""
+        while cls.must("GET", f"/consumers/{consumer}")["dead"] < count:
             taken = cls.must("POST", f"/consumers/{consumer}/take", {"wait_ms": 10_000})
             failed = [{"seq": one["seq"], "error": "no paper"} for one in taken["events"]]
             cls.must("POST", f"/consumers/{consumer}/done", {"lease": taken["lease"], "failed": failed})
-            count -= len(failed)
         return cls.must("GET", f"/consumers/{consumer}/parked")["parked"]
 
     def picture(self, name):

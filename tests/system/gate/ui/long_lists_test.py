@@ -61,3 +61,21 @@ class LongLists(finding.FindingTest):
         self.picture("correction")
         self.enter("#ask .search", "0042")
         self.assertEqual(self.visible("#ask .entries label"), ["sku-0042"])
+
+    def test_pages_a_history_and_failed_events_to_their_end(self):
+        self.must("PUT", "/consumers/mail", {"retry_ms": [], "skip_dead": True, "max_failures": 1000})
+        self.create("sale", {"old": {}})
+        note = {"op": "transition", "id": "old", "event": "note"}
+        self.must("POST", "/batch", {"atomic": True, "operations": [note] * 119})
+        self.fail_events("mail", 120)
+        self.open("sale//old", "Show older", "#facts")
+        self.click("#facts .more")
+        eventually(lambda: len(self.texts("#line li")) == 120)
+        self.add_note("old", "one more")
+        self.assertEqual((len(self.texts("#line li")), self.texts("#facts .more")), (121, []))
+        for view, part in ("sale//old", "#failures"), ("sale?show=consumers&open=mail", "#consumers"):
+            self.open(view, "Show more failed events of mail", part, width=390)
+            for rows in 100, 120:
+                self.click(f"{part} .more")
+                eventually(lambda part=part, rows=rows: len(self.texts(f"{part} li")) == rows)
+            self.assertEqual(self.texts(f"{part} .more"), [])

@@ -12,7 +12,8 @@ import { linkTo } from '../components/links.js';
 import { clearNotices, showNotice } from '../components/notices.js';
 import { expandableRows, labelledCell, showNote, tableCell } from '../components/tables.js';
 
-export const PARKED_ROWS = 50; // The maximum number of failed events that are shown for a consumer.
+const PARKED_ROWS = 50;       // "Show more" doubles the number of failed events, so that thousands need few clicks.
+const PARKED_PAGE_MAX = 1000; // Failed events per request.
 
 // -- Why a consumer makes no progress, in the words of tools/ctl/consumers/reasons.c ------------
 
@@ -107,16 +108,35 @@ function consumerFacts(one) {
 
 export const mayReadFailures = (one) => !rights.machines?.length || !!one.machines?.every(covers);
 
+const parkedSizes = new Map(); // The numbers of failed events that the user has asked for, by consumer and order.
+
+/* Returns the failed events of a consumer, or with `id` those of one order. `more` is a button if there are others. */
+export async function readParked(name, id = '') {
+  const size = () => parkedSizes.get(path(name, id)) ?? PARKED_ROWS; // It can grow during a poll.
+  const parked = [];
+  let next = null;
+  do {
+    const query = new URLSearchParams({ limit: Math.min(size() - parked.length, PARKED_PAGE_MAX), ...(id && { id }), ...(next && { cursor: next }) });
+    const page = await callGateway(`/consumers/${path(name)}/parked?${query}`);
+    parked.push(...page.parked);
+    next = page.cursor;
+  } while (next !== null && parked.length < size());
+  const onclick = () => {
+    parkedSizes.set(path(name, id), 2 * parked.length);
+    pollView();
+  };
+  return { parked, more: next !== null && element('button', { type: 'button', className: 'more', onclick }, `Show more failed events of ${name}`) };
+}
+
 async function consumerDetail(one) {
-  const { parked, cursor: next } = mayReadFailures(one) ? await callGateway(`/consumers/${path(one.name)}/parked?limit=${PARKED_ROWS}`)
-    : { parked: [], cursor: null };
+  const { parked, more } = mayReadFailures(one) ? await readParked(one.name) : { parked: [] };
   const reason = explainWaiting(one);
   return element('div', { className: 'inner' },
     reason && element('p', { className: 'say whole' }, ...withCode(reason)),
     element('dl', {}, ...consumerFacts(one).flatMap(([label, content]) =>
       [element('dt', {}, label), element('dd', { className: 'whole' }, content)])),
     element('ol', { className: 'lines' }, ...parked.map((event) => failedItem(one.name, event, linkTo(event.id)))),
-    next !== null && element('p', { className: 'soft small' }, `Only the first ${count(parked.length, 'failed event')} are shown.`),
+    more,
     one.parked + one.dead > 0 && !mayReadFailures(one) && element('p', { className: 'soft small' }, 'Its failed events are hidden, because you may not read all its machines.'),
     can('operate') && element('div', { className: 'buttons' },
       parked.length > 1 && consumerButton(one.name, 'Retry all now', 'retry', {}),

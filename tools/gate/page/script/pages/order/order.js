@@ -24,6 +24,8 @@ import { opened } from './opened.js';
 import { findRelated, noneRelated, relatedElements } from './related.js';
 import { discardList, updateRow } from '../orders/orders.js';
 
+const HISTORY_ROWS = 100;      // "Show older" doubles the number of events, so that a long history needs few clicks.
+const HISTORY_PAGE_MAX = 1000; // Events per request.
 const VALUES_LENGTH_MAX = 160; // If the values of an event need more characters, they are folded.
 const RESERVATIONS_MAX = 12;   // If an event changes more resources, they are folded.
 
@@ -80,9 +82,25 @@ function historyItems(events, outline) {
 }
 
 function historyNote({ events, more }) {
-  if (!more && events.at(-1)?.version === 1) return null;
-  return element('p', { className: 'soft small' }, more ? `Only the latest ${count(events.length, 'event')} are shown. \`quorderctl order history\` shows all.`
-    : 'Earlier events are no longer stored.');
+  const onclick = () => {
+    opened.historySize = 2 * events.length;
+    drawOrder().catch(showError);
+  };
+  if (more) return element('button', { type: 'button', className: 'more', onclick }, 'Show older');
+  return events.at(-1)?.version === 1 ? null : element('p', { className: 'soft small' }, 'Earlier events are no longer stored.');
+}
+
+/* Reads the latest `size` events. Each redraw reads all of them again, because an erasure changes earlier events too. */
+async function readHistory(id, size) {
+  const events = [];
+  let page;
+  do {
+    const from = events.length > 0 && { from_version: events.at(-1).version - 1 };
+    const limit = Math.min(size - events.length, HISTORY_PAGE_MAX);
+    page = await callGateway(`/orders/${path(id)}/history?${new URLSearchParams({ limit, descending: true, ...from })}`);
+    events.push(...page.events);
+  } while (page.more && page.events.length > 0 && events.length < size);
+  return { ...page, events };
 }
 
 // -- The order ----------------------------------------------------------------------------------
@@ -152,13 +170,13 @@ function drawDetail(history, outline) {
 }
 
 export async function drawOrder() {
-  const id = chosen.order;
-  const isWanted = () => shown === 'order' && id === chosen.order;
+  const [id, size] = [chosen.order, opened.historySize];
+  const isWanted = () => shown === 'order' && id === chosen.order && size === opened.historySize;
   if (!isWanted()) return;
   let found;
   let history;
   try {
-    [found, history] = await Promise.all([callGateway(`/orders/${path(id)}`), callGateway(`/orders/${path(id)}/history?limit=100&descending=true`)]);
+    [found, history] = await Promise.all([callGateway(`/orders/${path(id)}`), readHistory(id, size)]);
   } catch (error) {
     if (![400, 403, 404].includes(error.status)) throw error;
     if (isWanted()) showMessage(error.status === 404 ? 'No order has this id.' : error.message);
@@ -181,7 +199,7 @@ export const redraw = throttle(drawOrder, 200);
 
 export async function openOrder(isArrival) {
   if (!isArrival) return;
-  opened.id = chosen.order;
+  [opened.id, opened.historySize] = [chosen.order, HISTORY_ROWS];
   $('#order-title').textContent = opened.id;
   showMessage('Loading…', 'loading');
   await drawOrder();

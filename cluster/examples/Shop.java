@@ -1,5 +1,7 @@
 import com.google.gson.Gson;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
+import com.google.gson.JsonPrimitive;
 import com.google.gson.annotations.SerializedName;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -28,6 +30,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -120,9 +123,36 @@ public final class Shop {
     return showOrder(id);
   }
 
+  /** If not even a report accepts the webhook's values, stores them as the text of a report. */
+  private void receive(String path, JsonObject body) {
+    if (body == null) {
+      throw new JsonParseException("expected an object");
+    }
+    try {
+      // Gson would read a missing amount as 0, and "20.00" as 20.
+      if (!(body.get("cents") instanceof JsonPrimitive cents && cents.isNumber())) {
+        throw new JsonParseException("expected cents");
+      }
+      switch (path) {
+        case "/payments" -> receivePayment(read(body, Payment.class));
+        case "/refunds" -> receiveRefund(read(body, Refund.class));
+        default -> receiveReversal(read(body, Reversal.class));
+      }
+    } catch (JsonParseException | RefusedException e) {
+      String paymentId = body.get("payment_id") instanceof JsonPrimitive id ? id.getAsString() : "";
+      String report = "invalid webhook to %s: %.1000s".formatted(path, body);
+      receiveReversal(new Reversal(UUID.randomUUID().toString(), paymentId, 1, "unknown", report));
+    }
+  }
+
+  /** Parses the object's text, because Gson would truncate 19.99 in the object itself to 19. */
+  private static <T> T read(JsonObject body, Class<T> type) {
+    return JSON.fromJson(body.toString(), type);
+  }
+
   /** The provider repeats its message until it gets status 200, so a refusal becomes a report. */
   private void receivePayment(Payment payment) {
-    if (payment == null || payment.id() == null || payment.currency() == null) {
+    if (payment.id() == null || payment.currency() == null) {
       throw new JsonParseException("expected payment_id, cents and currency");
     }
     try {
@@ -166,7 +196,7 @@ public final class Shop {
   }
 
   private void receiveRefund(Refund refund) {
-    if (refund == null || refund.id() == null || refund.paymentId() == null) {
+    if (refund.id() == null || refund.paymentId() == null) {
       throw new JsonParseException("expected refund_id, payment_id and cents");
     }
     Map<String, Object> values = Map.of("refund_id", refund.id(), "refund_cents", refund.cents());
@@ -198,19 +228,18 @@ public final class Shop {
 
   /** Records a dispute, a failed refund or a failed capture, which waits for a person. */
   private void receiveReversal(Reversal reversal) {
-    if (reversal == null
-        || Stream.of(reversal.id(), reversal.currency(), reversal.report())
-            .anyMatch(text -> text == null || text.isEmpty())) {
+    if (Stream.of(reversal.id(), reversal.currency(), reversal.report())
+        .anyMatch(text -> text == null || text.isEmpty())) {
       throw new JsonParseException("expected event_id, cents, currency and report");
     }
-    String given = reversal.paymentId();
-    String paymentId = given == null || given.isEmpty() ? "unknown" : given;
+    String given = reversal.paymentId(); // No valid id has 200 characters.
+    String paymentId = given == null || given.isEmpty() ? "unknown" : "%.200s".formatted(given);
     Map<String, Object> values = new LinkedHashMap<>();
     values.put("cents", Math.max(Math.abs(reversal.cents()), 1)); // It may be 0 or negative.
     values.put("currency", reversal.currency());
     values.put("conflicts_with", paymentId);
     values.put("report", reversal.report());
-    values.put("suspends", findSale(paymentId));
+    findSale(paymentId).ifPresent(sale -> values.put("suspends", sale));
     try {
       quorder.create("report-" + reversal.id(), "remittance", values);
     } catch (AlreadyExistsException expected) {
@@ -218,11 +247,15 @@ public final class Shop {
     }
   }
 
-  /** Returns the id of the unshipped sale with this payment, even a missed one, or null. */
-  private String findSale(String paymentId) {
+  /** Returns the id of the unshipped sale with this payment, even if the payment was missed. */
+  private Optional<String> findSale(String paymentId) {
     ListOptions paid =
         new ListOptions().states("PAID", "PACKING", "DEAD").match(Map.of("payment_id", paymentId));
-    return quorder.orders("purchase", paid).stream().map(Order::id).findFirst().orElse(null);
+    try {
+      return quorder.orders("purchase", paid).stream().map(Order::id).findFirst();
+    } catch (RefusedException e) { // For example, the token may not read sales.
+      return Optional.empty();
+    }
   }
 
   private boolean hasReport(String paymentId) {
@@ -272,11 +305,7 @@ public final class Shop {
         if (!isSigned(data, signature)) {
           return new Answer(401, Map.of("error", "wrong signature"));
         }
-        switch (path) {
-          case "/payments" -> receivePayment(JSON.fromJson(body, Payment.class));
-          case "/refunds" -> receiveRefund(JSON.fromJson(body, Refund.class));
-          default -> receiveReversal(JSON.fromJson(body, Reversal.class));
-        }
+        receive(path, JSON.fromJson(body, JsonObject.class));
         return new Answer(200, Map.of());
       }
       return new Answer(404, Map.of("error", "unknown path"));

@@ -84,10 +84,11 @@ async function receiveRefund({ payment_id, refund_id, cents }) {
 async function receiveReversal({ payment_id, event_id, cents, currency, report }) {
   if (!event_id || !report) throw new TypeError('expected event_id and report');
   if (!Number.isInteger(cents)) throw new TypeError('expected cents');
-  const conflicts_with = payment_id || 'unknown';
+  const conflicts_with = String(payment_id || 'unknown').slice(0, 200); // No valid id is that long.
   const suspends = await findSale(conflicts_with);
   try { // The amount may be 0 or negative.
-    const values = { cents: Math.max(Math.abs(cents), 1), currency, conflicts_with, report, suspends };
+    const values = { cents: Math.max(Math.abs(cents), 1), currency, conflicts_with, report };
+    if (suspends) values.suspends = suspends;
     await q.create(`report-${event_id}`, 'remittance', values);
   } catch (error) {
     if (!(error instanceof AlreadyExists)) throw error;
@@ -97,11 +98,26 @@ async function receiveReversal({ payment_id, event_id, cents, currency, report }
 /** Returns the id of the unshipped sale that has this payment, even if the payment was missed. */
 async function findSale(payment_id) {
   const sales = q.list('purchase', { states: ['PAID', 'PACKING', 'DEAD'], match: { payment_id } });
-  for await (const { id } of sales) return id;
+  try {
+    for await (const { id } of sales) return id;
+  } catch (error) {
+    if (error.outcome !== 'refused') throw error; // For example, the token may not read sales.
+  }
   return null;
 }
 
 const WEBHOOKS = new Map([['/payments', receivePayment], ['/refunds', receiveRefund], ['/reversals', receiveReversal]]);
+
+/** If not even a report accepts the webhook's values, stores them as the text of a report. */
+async function receive(path, body) {
+  try {
+    await WEBHOOKS.get(path)(body);
+  } catch (error) {
+    if (!(error instanceof TypeError || error.outcome === 'refused')) throw error;
+    const report = `invalid webhook to ${path}: ${JSON.stringify(body).slice(0, 1000).toWellFormed()}`;
+    await receiveReversal({ ...body, event_id: randomUUID(), cents: 1, currency: 'unknown', report });
+  }
+}
 
 async function hasReport(paymentId) {
   const reports = q.list('remittance', { state: 'CONFLICT_DEAD', match: { conflicts_with: paymentId } });
@@ -150,7 +166,7 @@ async function respond(request) {
     if (method === 'PUT' && orderId) return [200, await placeOrder(orderId, JSON.parse(data.toString()))];
     if (method === 'POST' && WEBHOOKS.has(url)) {
       if (!hasSignature(data, headers['x-signature'])) return [401, { error: 'wrong signature' }];
-      await WEBHOOKS.get(url)(JSON.parse(data.toString()));
+      await receive(url, JSON.parse(data.toString()));
       return [200, {}];
     }
     return [404, { error: 'unknown path' }];

@@ -88,18 +88,36 @@ def receive_reversal(body):
     """Records a dispute, a failed refund or a failed capture, which waits for a person."""
     if not all(body[key] for key in ("event_id", "report")):
         raise ValueError("expected event_id and report")
-    payment_id = body.get("payment_id") or "unknown"
-    # Finds the sale even if its payment was missed.
-    sales = q.orders("purchase", states=["PAID", "PACKING", "DEAD"], match={"payment_id": payment_id})
     cents = max(abs(body["cents"]), 1)  # The amount may be 0 or negative.
+    payment_id = str(body.get("payment_id") or "unknown")[:200]  # No valid id is that long.
+    values = {"cents": cents, "currency": body["currency"], "conflicts_with": payment_id,
+              "report": body["report"]}
+    if sale := find_sale(payment_id):
+        values["suspends"] = sale
     with contextlib.suppress(AlreadyExists):
-        q.create(f"report-{body['event_id']}", "remittance", cents=cents, currency=body["currency"],
-                 conflicts_with=payment_id, report=body["report"],
-                 suspends=next((sale.id for sale in sales), None))
+        q.create(f"report-{body['event_id']}", "remittance", values)
     return {}
 
 
+def find_sale(payment_id):
+    """Returns the id of the unshipped sale that has this payment, even if the payment was missed."""
+    try:
+        sales = q.orders("purchase", states=["PAID", "PACKING", "DEAD"], match={"payment_id": payment_id})
+        return next((sale.id for sale in sales), None)
+    except Refused:  # For example, the token may not read sales.
+        return None
+
+
 WEBHOOKS = {"payments": receive_payment, "refunds": receive_refund, "reversals": receive_reversal}
+
+
+def receive(kind, body):
+    """If not even a report accepts the webhook's values, stores them as the text of a report."""
+    try:
+        return WEBHOOKS[kind](body)
+    except (KeyError, TypeError, ValueError, Refused):
+        return receive_reversal(dict(body, event_id=uuid.uuid4(), cents=1, currency="unknown",
+                                     report=f"invalid webhook to /{kind}: {json.dumps(body):.1000}"))
 
 
 def has_report(payment_id):
@@ -136,7 +154,7 @@ def respond(method, path, data, signature):
                 return 200, place_order(order_id, json.loads(data))
             case "POST", [kind] if kind in WEBHOOKS:
                 if hmac.compare_digest(signature, hmac.new(SECRET, data, hashlib.sha256).hexdigest()):
-                    return 200, WEBHOOKS[kind](json.loads(data))
+                    return 200, receive(kind, dict(json.loads(data)))
                 return 401, {"error": "wrong signature"}
         return 404, {"error": "unknown path"}
     except (KeyError, TypeError, ValueError) as error:

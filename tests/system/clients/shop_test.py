@@ -36,9 +36,7 @@ def definition(path):
     return source.replace("after: 1m", "after: 3s")
 
 
-class Shop:
-    machines = [definition(path) for path in MACHINES.glob("*.yaml")]
-
+class Backends:
     def setUp(self):
         self.processes = []
         self.addCleanup(self.end)
@@ -83,6 +81,37 @@ class Shop:
             return None
         finally:
             connection.close()
+
+    def new_reports(self, port, path, body):
+        """Sends a webhook to one backend, and returns the attributes of the reports that it has stored."""
+        with self.cluster.client(self.rng) as client:
+            def reports():
+                found = client.call("order.list", machine="remittance", state="CONFLICT_DEAD", limit=100)
+                return {one["id"]: one["attributes"] for one in found["orders"]}
+
+            known = reports()
+            self.assertEqual(self.ask(port, "POST", path, body), (200, {}), body)
+            return [values for key, values in reports().items() if key not in known]
+
+
+class OtherMachines(Backends):
+    """Without the state DEAD, the search for a sale is refused. This `remittance` has no `suspends`."""
+
+    machines = [*(definition(MACHINES / f"{name}.yaml") for name in ("notice", "refund")),
+                definition(MACHINES / "purchase.yaml").replace("DEAD", "STUCK"),
+                harness.definition("remittance@2").read_text()]
+
+    def test_a_report_is_stored_once(self):
+        for port in self.ports:
+            dispute = {"payment_id": "p-1", "event_id": f"e-{port}", "cents": 450, "currency": "EUR",
+                       "report": "dispute"}
+            (report,) = self.new_reports(port, "/reversals", dispute)
+            self.assertEqual(report["report"], "dispute")
+            self.assertEqual(self.new_reports(port, "/reversals", dispute), [])
+
+
+class Shop(Backends):
+    machines = [definition(path) for path in MACHINES.glob("*.yaml")]
 
     def request(self, method, path, body=None):
         """Sends a request to one backend after the other until the answer is not 503."""
@@ -158,8 +187,6 @@ class Shop:
             self.assertEqual(client.call("order.get", id="p-late")["version"], late["version"])
             send("report-r-2", "void")
             failure = {"payment_id": "p-late", "cents": -500, "currency": "EUR", "report": "failed r-2"}
-            self.assertEqual(self.request("POST", "/reversals", failure)[0], 400)
-            self.assertEqual(self.request("POST", "/reversals", dict(failure, event_id=""))[0], 400)
             self.report("/reversals", event_id="e-1", **failure)
             send("p-late", "refund")
             job = client.call("order.get", id="p-late")["attributes"]["refund"]
@@ -185,6 +212,37 @@ class Shop:
             named = {one["attributes"]["conflicts_with"] for one in reports}
             self.assertEqual(named & {"p-check", "p-negative", "unknown"}, {"p-negative", "unknown"})
             self.assertEqual(client.call("order.get", id="o-old")["state"], "SUSPENDED")
+
+    def check_invalid_values(self, port):
+        valid = {"payment_id": "p-bad", "refund_id": "r-bad", "event_id": "e-bad", "cents": 1,
+                 "currency": "EUR", "report": "dispute"}
+        webhooks = [("/payments", {"payment_id": "p-bad", "currency": "EUR"}),
+                    *(("/payments", dict(valid, cents=cents)) for cents in (None, 19.99, "20.00", 2 ** 70)),
+                    ("/payments", dict(valid, payment_id="x" * 70_000)),
+                    ("/refunds", dict(valid, refund_id="x" * 125)),
+                    ("/refunds", dict(valid, refund_id=f"r-{port}", cents="5.00")),
+                    *(("/reversals", valid | change) for change in (
+                        {"event_id": None}, {"event_id": ""}, {"event_id": "x" * 125}, {"cents": 19.99},
+                        {"event_id": f"e-{port}", "currency": 978}))]
+        for path, body in webhooks:
+            (report,) = self.new_reports(port, path, body)
+            self.assertEqual(report["conflicts_with"], body["payment_id"][:200])
+        (report,) = self.new_reports(port, "/reversals", dict(valid, cents="19.99"))
+        self.assertRegex(report["report"], r"^invalid webhook.*19\.99")
+
+    def check_search_for_the_sale(self, port):
+        """A report suspends the first of two sales."""
+        dispute = {"payment_id": f"p-{port}", "cents": 450, "currency": "EUR", "report": "dispute"}
+        sales = [f"o-{port}-{number}" for number in range(2)]
+        with self.cluster.client(self.rng) as client:
+            client.call("resource.put", kind="stock", name="tea", capacity=100)
+            for sale in sales:
+                client.call("order.create", id=sale, machine="purchase",
+                            attributes={"customer_id": "c", "goods": {"tea": 1}, "total_cents": 450})
+                client.call("order.amend", id=sale, state="DEAD", attributes={"payment_id": f"p-{port}"},
+                            reason="imported")
+        (report,) = self.new_reports(port, "/reversals", dict(dispute, event_id=f"first-{port}"))
+        self.assertEqual(report["suspends"], sales[0])
 
     def counts(self, machine):
         with self.cluster.client(self.rng) as client:
@@ -220,6 +278,9 @@ class Shop:
             stock = client.call("resource.get", kind="stock", names=["mug"])["resources"][0]
         self.assertEqual((stock["capacity"], stock["held"]), (0, 0))
         self.check_unusual_webhooks()
+        for port in self.ports:
+            self.check_invalid_values(port)
+            self.check_search_for_the_sale(port)
 
     def check_events(self, node, orders):
         steps = collections.defaultdict(list)
@@ -255,6 +316,20 @@ class Go(Shop, players.Go):
 
 
 class Java(Shop, players.Java):
+    def setUp(self):
+        self.backends = [jvm.java("Shop")]
+        super().setUp()
+
+
+class OtherMachinesInNodeAndPython(OtherMachines, players.Node):
+    backends = NodeAndPython.backends
+
+
+class OtherMachinesInGo(OtherMachines, players.Go):
+    backends = Go.backends
+
+
+class OtherMachinesInJava(OtherMachines, players.Java):
     def setUp(self):
         self.backends = [jvm.java("Shop")]
         super().setUp()

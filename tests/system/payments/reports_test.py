@@ -4,6 +4,7 @@ staff can then correct the books. No sequence of events breaks the invariants of
 Method: cause each report, and follow the runbook's tables. Search the definitions with `explore`.
 """
 
+import decimal
 import json
 import pathlib
 import re
@@ -225,8 +226,7 @@ class Reports(shop.Shop):
     def check_dispute_of_a_missed_payment(self):
         """The payment is missing, or a redelivery has left it unmatched."""
         for is_delivered in False, True:
-            payment = self.sell(f"missed-{is_delivered}")
-            self.q.send(payment.sale, "pay", payment_id=payment.id)
+            payment = self.missed(f"missed-{is_delivered}")
             if is_delivered:
                 self.deliver(payment)
             self.deliver_twice(self.books.dispute(payment))
@@ -250,11 +250,76 @@ class Reports(shop.Shop):
                     (handlers.on_refund, "p-0", "zero", 0),
                     (handlers.on_refund, "p-0", None, 1),
                     (handlers.on_reversal, None, "second", 1, "EUR", "lost"),
-                    (handlers.on_reversal, "", None, None, None, "lost")]
+                    (handlers.on_reversal, "", None, None, None, "lost"),
+                    *((handlers.on_payment, "odd", "s", cents, "EUR")
+                      for cents in (19.99, "19.99", decimal.Decimal("19.99"), 2 ** 70)),
+                    (handlers.on_payment, "odd", "s", 1, 978),
+                    (handlers.on_payment, 4711, "s", 1, "EUR"),
+                    (handlers.on_payment, "x" * 70_000, "s", 1, "EUR"),
+                    (handlers.on_refund, "odd", "x" * 125, 1),
+                    (handlers.on_refund, "odd", 4711, "5.00"),
+                    (handlers.on_reversal, "odd", "x" * 125, 1, "EUR", "lost"),
+                    (handlers.on_reversal, 4711, 4712, 19.99, 978, "lost")]
         for handler, *values in webhooks:
             handler(self.q, *values)
         added = [order.state for key, order in self.orders("remittance").items() if key not in known]
         self.assertEqual(added, ["CONFLICT_DEAD"] * len(webhooks))
+
+    def missed(self, sale):
+        payment = self.sell(sale)
+        self.q.send(sale, "pay", payment_id=payment.id)
+        return payment
+
+    def check_invalid_dispute(self):
+        payment = self.missed("decimal")
+        self.handlers.on_reversal(self.q, payment.id, "decimal", "19.99", "EUR", "dispute")
+        (report,) = self.reports(payment).values()
+        self.assertRegex(report.attributes["report"], r"^invalid webhook.*dispute.*19\.99")
+        self.assertEqual(self.q.get(payment.sale).state, "SUSPENDED")
+
+    def check_token_that_cannot_read_sales(self):
+        payment = self.paid("unread")
+        self.call("access.put", name="hook", may=["read", "write"], machines=["remittance"],
+                  tokens=[shop.digest("hook")])
+        with quorder.Client(self.cluster.address(1), token="hook", timeout=harness.HANG) as q:
+            for _ in range(2):
+                self.handlers.on_reversal(q, payment.id, "unread", 1999, "EUR", "dispute")
+        self.assertEqual(list(self.reports(payment)), ["report-unread"])
+        self.assertEqual(self.q.get(payment.sale).state, "SUSPENDED")
+
+    def check_report_with_a_wrong_id(self):
+        """The runbook's second report stops a queued refund, and a sale whose payment was missed."""
+        queued, missed = self.paid("wrong-queued"), self.missed("wrong-missed")
+        self.q.send(queued.sale, "cancel")
+        for payment, command in ((queued, shop.SECOND_REPORT.partition("-a suspends")[0]),
+                                 (missed, shop.SECOND_REPORT)):
+            self.handlers.on_reversal(self.q, None, payment.sale, 1999, "EUR", "dispute")
+            self.shell(command.replace("REPORT", f"report-{payment.sale}").replace("PAYMENT", payment.id)
+                       .replace("SALE", payment.sale), "shop")
+        self.expect(queued, "REFUNDING", "CANCELLED", 0)
+        self.expect(missed, "DEAD", "SUSPENDED", 0)
+
+    def check_full_refund_of_a_missed_payment(self):
+        payment = self.missed("missed-refund")
+        self.deliver(payment)
+        self.deliver_refund(self.books.refund(payment.id, 1999))
+        self.expect(payment, "REFUNDED_DEAD", "PAID", 1999)
+        self.amend(payment.sale, "SUSPENDED")
+        self.q.send(payment.sale, "cancel")
+        self.expect(payment, "REFUNDED", "CANCELLED", 1999)
+
+    def check_money_that_the_shop_keeps(self):
+        """Staff cancel a refund on purpose, or the money arrives after a failed capture."""
+        for sale, refund_id, end in ("kept", "r-kept", "CANCELLED"), ("arrived", "failed-capture", "PAID"):
+            payment = self.paid(sale)
+            self.q.send(payment.id, "record_refund", refund_id=refund_id, refund_cents=1999)
+            if end == "CANCELLED":
+                self.q.send(sale, "cancel")
+            self.q.send(payment.id, "reverse_refund", refund_id=refund_id, refund_cents=1999)
+            self.q.send(payment.id, "dismiss_as_booked", sale=sale)
+            if end == "PAID":
+                self.resume(sale)
+            self.expect(payment, "APPLIED", end, 0)
 
     def check_webhooks_that_cannot_be_stored(self):
         """The handler raises an exception, so that the provider retries."""
@@ -294,6 +359,11 @@ class Reports(shop.Shop):
         self.check_dispute_that_a_refund_settles()
         self.check_dispute_of_a_missed_payment()
         self.check_webhooks_that_cannot_be_recorded()
+        self.check_invalid_dispute()
+        self.check_token_that_cannot_read_sales()
+        self.check_report_with_a_wrong_id()
+        self.check_full_refund_of_a_missed_payment()
+        self.check_money_that_the_shop_keeps()
         self.check_webhooks_that_cannot_be_stored()
         self.check_minor_units()
         self.check_refund_that_was_undone()  # Last, because a file then refuses its row.

@@ -85,6 +85,8 @@ class WithoutSuspends(OldShop):
     def test_live_payments_need_no_migration(self):
         payment = self.sell("old")
         self.deliver(payment)
+        self.handlers.on_reversal(self.q, "no-sale", "early", 1, "EUR", "dispute")
+        self.assertEqual(self.q.get("report-early").machine_version, 2)
         self.root("machine", "put", harness.ROOT / "cluster/definitions/shop/remittance.yaml")
         self.deliver_report(self.books.dispute(payment))
         self.expect(payment, "APPLIED", "SUSPENDED", 0)

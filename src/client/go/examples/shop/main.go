@@ -6,6 +6,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/hmac"
@@ -86,6 +87,7 @@ type report struct {
 }
 
 // webhook passes signed reports to receive. The provider repeats each until it gets status 200.
+// If not even a report accepts the webhook's values, it stores them as the text of a report.
 func (s shop) webhook(receive func(context.Context, report) error) http.HandlerFunc {
 	return serve(func(r *http.Request, body []byte) (any, error) {
 		mac := hmac.New(sha256.New, s.secret)
@@ -93,21 +95,30 @@ func (s shop) webhook(receive func(context.Context, report) error) http.HandlerF
 		if !hmac.Equal([]byte(r.Header.Get("X-Signature")), hex.AppendEncode(nil, mac.Sum(nil))) {
 			return nil, errSignature
 		}
-		var message report
-		if err := json.Unmarshal(body, &message); err != nil {
-			return nil, fmt.Errorf("%w: %w", errInvalid, err)
+		if !json.Valid(body) {
+			return nil, fmt.Errorf("%w: it is not JSON", errInvalid)
 		}
-		return struct{}{}, receive(r.Context(), message)
+		message := report{Cents: -1} // A missing or null amount is invalid, and not a card check.
+		err := errInvalid
+		if json.Unmarshal(body, &message) == nil {
+			err = receive(r.Context(), message)
+		}
+		if errors.Is(err, errInvalid) || errors.Is(err, quorder.ErrRefused) {
+			message.EventID, message.Cents, message.Currency = fmt.Sprintf("%x", rand.Uint64()), 1, "unknown"
+			message.Report = fmt.Sprintf("invalid webhook to %s: %.1000s", r.URL.Path, bytes.ToValidUTF8(body, nil))
+			err = s.receiveReversal(r.Context(), message)
+		}
+		return struct{}{}, err
 	})
 }
 
 // receivePayment records a payment, or a report if the payment is refused.
 func (s shop) receivePayment(ctx context.Context, r report) error {
-	if r.PaymentID == "" || r.Currency == "" {
-		return fmt.Errorf("%w: it needs payment_id and currency", errInvalid)
-	}
 	if r.Cents == 0 {
 		return nil // The provider has only checked a card.
+	}
+	if r.PaymentID == "" || r.Currency == "" || r.Cents < 0 {
+		return fmt.Errorf("%w: it needs payment_id, cents and currency", errInvalid)
 	}
 	err := s.recordPayment(ctx, r)
 	e, ok := errors.AsType[*quorder.Error](err)
@@ -184,21 +195,33 @@ func (s shop) receiveReversal(ctx context.Context, r report) error {
 		return fmt.Errorf("%w: it needs event_id, currency and report", errInvalid)
 	}
 	cents := max(r.Cents, -r.Cents, 1) // The amount may be 0 or negative.
-	paymentID := cmp.Or(r.PaymentID, "unknown")
+
+	paymentID := fmt.Sprintf("%.200s", cmp.Or(r.PaymentID, "unknown")) // No valid id is that long.
 	values := quorder.Attributes{"cents": cents, "currency": r.Currency, "conflicts_with": paymentID, "report": r.Report}
-	// Finds the sale even if its payment was missed.
-	match := quorder.WithMatch(quorder.Attributes{"payment_id": paymentID})
-	for sale, err := range s.q.Orders(ctx, "purchase", quorder.WithStates("PAID", "PACKING", "DEAD"), match) {
-		if err != nil {
-			return err
-		}
-		values["suspends"] = sale.ID
+	sale, err := s.findSale(ctx, paymentID)
+	if err != nil && !errors.Is(err, quorder.ErrRefused) { // For example, the token may not read sales.
+		return err
 	}
-	_, err := s.q.Create(ctx, "report-"+r.EventID, "remittance", values)
+	if sale != "" {
+		values["suspends"] = sale
+	}
+	_, err = s.q.Create(ctx, "report-"+r.EventID, "remittance", values)
 	if errors.Is(err, quorder.ErrAlreadyExists) {
 		return nil
 	}
 	return err
+}
+
+// findSale returns the id of the unshipped sale that has this payment, even if the payment was missed.
+func (s shop) findSale(ctx context.Context, paymentID string) (string, error) {
+	match := quorder.WithMatch(quorder.Attributes{"payment_id": paymentID})
+	for sale, err := range s.q.Orders(ctx, "purchase", quorder.WithStates("PAID", "PACKING", "DEAD"), match) {
+		if err != nil {
+			return "", err
+		}
+		return sale.ID, nil
+	}
+	return "", nil
 }
 
 func (s shop) hasReport(ctx context.Context, paymentID string) (bool, error) {

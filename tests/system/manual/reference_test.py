@@ -36,6 +36,9 @@ RARE_KEYS.add("Consumer.lag_incomplete")
 RARE_KEYS |= {"kept.waits_for", "kept.waits_until"}
 # This key needs a wrong migration: see tests/system/versions/replaces_test.py.
 RARE_KEYS.add("Migration.replaced")
+# These need zone files that change: see tests/system/versions/zones_test.py.
+RARE_KEYS |= {"Machine.zones", "Plan.zone_updates", "zone_update.zone", "zone_update.stored_release",
+              "zone_update.release", "zone_update.differs_at"}
 # This key needs a pause: see tests/system/orders/outage_test.py.
 RARE_KEYS.add("Status.timeouts_paused")
 # This key needs a wrong clock: see tests/system/members/clock_jumps_test.py.
@@ -81,7 +84,8 @@ class Reference(unittest.TestCase):
         """Finds optional keys that the tour does not provoke."""
         described = {key.name for record in self.description.records.values() for key in record.keys}
         source = "".join((ROOT / "src" / name).read_text()
-                         for name in ("wire/response.c", "wire/answers.c", "server/machines/migrate.c"))
+                         for name in ("wire/response.c", "wire/answers.c", "server/machines/migrate.c",
+                                      "server/machines/plan.c"))
         written = set(re.findall(r'\b[A-Z][A-Z_0-9]*\((?:wire_\w+, )?"(\w+)"', source))
         written |= set(re.findall(r'\b(?:put_\w+\(buf|wire_put_key\(out), "(\w+)"', source))
         self.assertEqual(written - described, set())

@@ -17,6 +17,8 @@ attributes:
   note:  {type: string}
   label: {type: string}
   goods: {type: counts}
+  extra: {type: counts}
+  address: {type: map}
 resources: {stock: goods}
 states: {NEW: {holds: [stock]}, PAID: {holds: [stock]}, SENT: {final: true}}
 events:
@@ -51,6 +53,9 @@ class Actions(finding.FindingTest):
 
     def attributes(self, order):
         return self.must("GET", f"/orders/{order}")["attributes"]
+
+    def amend(self, order, **attributes):
+        self.must("POST", f"/orders/{order}/amend", {"reason": "a colleague", "attributes": attributes})
 
     def confirm_erasure(self, orders):
         self.see(f"number of orders ({orders})", "#ask")
@@ -182,3 +187,26 @@ class Actions(finding.FindingTest):
         self.see("“a typo”", "#line")
         self.see("In PAID", "#place")
         self.assertEqual(self.attributes("wrong"), {"total": 600, "note": "mine", "label": "fragile"})
+
+    def test_a_correction_keeps_the_entries_that_a_colleague_has_changed(self):
+        extra = {f"sku-{n:02}": 2 for n in range(40)}
+        address = {"street": "Old Road", "zip": "1010", "floor": "2", "bell": {"name": "Eva", "side": "left"}}
+        self.create("sale", {"moved": {"address": address, "extra": extra}})
+        self.open("sale//moved", "History", width=390)
+        self.tap("#correct")
+        self.browser.type("a typo")
+        for name, text in ("address.zip", "1020"), ("address.bell.name", "Eve"), ("extra.sku-39", "5"):
+            self.enter(f"#ask [name='{name}']", text)
+        address = {"street": "<b>New Road", "zip": "1030", "bell": {"name": "Eva", "side": "right"}}
+        extra |= {f"sku-{n:02}": 1 for n in range(20)} | {"sku-40": 7}
+        self.amend("moved", address=address, extra=extra)
+        self.tap("#ask .main")
+        for text in ("address › street Old Road → <b>New Road", "address › floor 2 → (none)",
+                     "extra › sku-00 2 → 1", "and 15 more.", "would replace the new value of address › zip."):
+            self.see(text, "#ask")
+        self.picture("entries")
+        self.tap("#ask .main")
+        self.see("“a typo”", "#line")
+        self.assertEqual(self.attributes("moved"), {
+            "address": address | {"zip": "1020", "bell": {"name": "Eve", "side": "right"}},
+            "extra": extra | {"sku-39": 5}})

@@ -8,7 +8,7 @@ import { TIME_ZONE, toDate, toLocal } from '../../base/format.js';
 import { formatValue } from '../../base/json.js';
 import { currencyOf } from '../../base/money.js';
 import { element } from '../dom.js';
-import { InputError, TYPES, controlName, labelled, moneyEditor } from './inputs.js';
+import { InputError, TYPES, controlName, isEditedFrom, labelled, moneyEditor } from './inputs.js';
 import { itemsEditor } from './items.js';
 import { mapEditor } from './maps.js';
 
@@ -72,7 +72,7 @@ function fieldEditor(field, currency) {
 
 /* Returns { node, read, update } for all fields. `values` are the order's attributes. `read()` returns a JSON object with
  * the needed and the changed fields, and null for a field that was emptied. `update(fields, values)` takes the same fields
- * with newer values, and shows them in the optional ones that the user has not changed. */
+ * with newer values, and shows them in the optional fields and map entries that the user has not changed. */
 export function fieldsEditor(fields, values = {}) {
   const watchers = [];
   const refresh = () => watchers.forEach((watcher) => watcher());
@@ -96,14 +96,17 @@ export function fieldsEditor(fields, values = {}) {
     return attribute.own || json === before[place] ? [] : [`${JSON.stringify(attribute.name)}:${json}`];
   }).join(',')}}`;
   const update = (newFields, newValues) => {
-    const isUnchanged = editors.map((editor, place) => editor.read() === before[place]);
+    const isEdited = editors.map((editor, place) => isEditedFrom(editor, before[place]));
     values = newValues;
     for (const [place, field] of [...newFields.entries()].filter(([, { needed }]) => !needed)) {
       const fresh = fieldEditor(field, currencyFor(field.attribute));
       before[place] = fresh.read();
-      if (!isUnchanged[place]) continue;
-      editors[place].nodes[0].replaceWith(...fresh.nodes);
-      editors[place] = fresh;
+      if (field.map) {
+        editors[place].update(field.map);
+      } else if (!isEdited[place]) {
+        editors[place].nodes[0].replaceWith(...fresh.nodes);
+        editors[place] = fresh;
+      }
     }
     refresh();
   };

@@ -11,6 +11,16 @@ export class InputError extends Error {
   }
 }
 
+/* Reports whether the user has changed an editor whose initial value was `json`. */
+export function isEditedFrom(editor, json) {
+  try {
+    return editor.read() !== json;
+  } catch (error) {
+    if (error instanceof InputError) return true;
+    throw error;
+  }
+}
+
 /* Returns the name of an attribute's control. A control hides its form's property of the same name, such as `elements`
  * or `contains`, so such a name gets a space. */
 export const controlName = (name) => (name in window.HTMLFormElement.prototype ? `${name} ` : name);

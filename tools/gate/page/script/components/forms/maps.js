@@ -4,10 +4,10 @@
 // An editor is { nodes, read }. `read()` returns the JSON of the edited value, or null if the user has removed it.
 // `currency` is given only for money: see moneyEditor().
 
-import { isMap, isNumber, jsonOf } from '../../base/json.js';
+import { isMap, isNumber, jsonOf, ownValue } from '../../base/json.js';
 import { element } from '../dom.js';
 import { itemFilter, markEdited } from '../filter.js';
-import { InputError, TYPES, controlName, labelled, moneyEditor } from './inputs.js';
+import { InputError, TYPES, controlName, isEditedFrom, labelled, moneyEditor } from './inputs.js';
 
 const NUMBER_FIELD = { inputMode: 'decimal', pattern: '-?(0|[1-9]\\d*)(\\.\\d+)?([eE][+\\-]?\\d+)?', title: 'A number, such as 12 or 0.5' };
 
@@ -38,7 +38,7 @@ function valueControl(name, value, json) {
 function valueEditor(map, key, names, currency) {
   const value = map[key];
   const place = [...names, key];
-  if (isMap(value) && Object.keys(value).length > 0) return nestedEditor(value, place);
+  if (isMap(value) && Object.keys(value).length > 0) return nestedEditor(entryEditors(value, place));
   const json = jsonOf(map, key);
   if (currency) return labelled(key, moneyEditor(element('input', { name: place.join('.') }), json, currency));
   const control = valueControl(place.join('.'), value, json);
@@ -60,11 +60,22 @@ function readEntries(editors) {
   return entries.length > 0 ? `{${entries.map(([key, json]) => `${JSON.stringify(key)}:${json}`).join(',')}}` : null;
 }
 
-const entryEditors = (map, names, currency) => Object.keys(map).map((key) => ({ key: () => key, ...valueEditor(map, key, names, currency) }));
+const entryEditors = (map, names, currency) => Object.keys(map)
+  .map((key) => ({ key: () => key, initial: jsonOf(map, key), ...valueEditor(map, key, names, currency) }));
 
-function nestedEditor(map, names) {
-  const editors = entryEditors(map, names);
-  return { nodes: editors.flatMap(({ nodes }) => nodes), read: () => readEntries(editors) };
+const nestedEditor = (entries) => ({ entries, nodes: entries.flatMap(({ nodes }) => nodes), read: () => readEntries(entries) });
+
+const isEntryEdited = (one) => (one.entries ? one.entries.some(isEntryEdited) : isEditedFrom(one, one.initial ?? null));
+
+/* Returns the editors for a newer `map`. Keeps those of `earlier` that the user has edited, at any depth. */
+function mergeEntries(earlier, map, names, currency) {
+  const merged = new Map(entryEditors(map, names, currency).map((one) => [one.key(), one]));
+  for (const one of earlier.filter(isEntryEdited)) {
+    const value = ownValue(map, one.key());
+    if (!one.entries) one.nodes[0].dataset.edited = ''; // The filter must not hide it.
+    merged.set(one.key(), one.entries ? { ...one, ...nestedEditor(mergeEntries(one.entries, isMap(value) ? value : {}, [...names, one.key()])) } : one);
+  }
+  return [...merged.values()];
 }
 
 /* Returns an editor for a new entry. Its value is a string, or a number in counts and amounts. */
@@ -83,13 +94,14 @@ function newEntryEditor(type, isTaken, currency) {
 }
 
 /* Many entries scroll below a filter, so that the other fields of the form stay in sight. */
-function entryElements(name, editors) {
+function entryElements(name, editors, filterText) {
   const rows = editors.flatMap(({ nodes }) => nodes);
-  const filter = itemFilter(name, editors.map(({ key, nodes }) => ({ text: key(), nodes })));
+  const filter = itemFilter(name, editors.map(({ key, nodes }) => ({ text: key(), nodes })), filterText);
   return filter ? [filter, element('div', { className: 'entries', oninput: markEdited }, ...rows)] : rows;
 }
 
-/* Returns an editor that groups the editors of a field's entries, and lets the user add entries. */
+/* Returns an editor that groups the editors of a field's entries, and lets the user add entries. Its
+ * `update(map)` shows a newer value in the entries that the user has not edited. */
 export function groupEditor({ attribute: { name, type }, needed }, editors, currency) {
   const isTaken = (key) => editors.filter((one) => one.key() === key).length > 1;
   const add = () => editors.push(newEntryEditor(type, isTaken, currency));
@@ -99,14 +111,20 @@ export function groupEditor({ attribute: { name, type }, needed }, editors, curr
     target.previousSibling.firstChild.focus();
   };
   if (needed && editors.length === 0) add();
-  const group = element('fieldset', { name: controlName(name) }, element('legend', {}, name), ...entryElements(name, editors),
+  const group = element('fieldset', { name: controlName(name) });
+  const draw = () => group.replaceChildren(element('legend', {}, name), ...entryElements(name, editors, group.querySelector('.search')?.value),
     element('button', { type: 'button', className: 'quiet', onclick }, type === 'map' ? 'Add a field' : 'Add an item'));
+  const update = (map) => {
+    editors = mergeEntries(editors, map, [name], currency);
+    draw();
+  };
   const read = () => {
     const json = readEntries(editors);
     if (needed && json === null) throw new InputError(group.querySelector('input, select, textarea'), `${name}: enter at least one ${type === 'map' ? 'value' : 'item'}.`);
     return json;
   };
-  return { nodes: [group], read };
+  draw();
+  return { nodes: [group], read, update };
 }
 
 /* Returns an editor for an attribute of the type map, counts or amounts. */

@@ -1,16 +1,15 @@
 // The dialog that corrects an order manually.
 
-import { describeOwn } from '../../base/attributes.js';
 import { callGateway, path } from '../../base/gateway.js';
-import { formatValue, ownValue } from '../../base/json.js';
+import { ownValue, parseExact } from '../../base/json.js';
 import { statesInSequence } from '../../base/states.js';
 import { confirmChange, refusal } from '../../components/forms/changes.js';
 import { valueToField } from '../../components/forms/fields.js';
+import { describeConflict } from './conflict.js';
 
 const ACCEPT = '"accept":["stock"],';
 const REASON_FIELD = 'reason for the correction';
 const STATE_FIELD = 'state of the order';
-const CHANGE_LENGTH_MAX = 160; // Of a longer change, only the attribute is named.
 
 function correctionFields({ state, attributes, outline }) {
   const field = (attribute) => {
@@ -21,20 +20,6 @@ function correctionFields({ state, attributes, outline }) {
   return [{ attribute: { name: REASON_FIELD, type: 'string', own: true }, needed: true },
     { attribute: { name: STATE_FIELD, type: 'enum', own: true, values: statesInSequence(outline) }, needed: true, text: state },
     ...outline.attributes.map(field)];
-}
-
-/* Describes how an order has changed while the dialog was open. `entered` has the attributes that the user has changed. */
-function describeConflict(old, current, entered) {
-  const names = Object.keys({ ...old.attributes, ...current.attributes })
-    .filter((name) => formatValue(ownValue(old.attributes, name)) !== formatValue(ownValue(current.attributes, name)));
-  const describe = (name) => {
-    const text = `${name} ${describeOwn(old, name) || '(none)'} → ${describeOwn(current, name) || '(none)'}`;
-    return text.length > CHANGE_LENGTH_MAX ? name : text;
-  };
-  const changes = [...(old.state === current.state ? [] : [`state ${old.state} → ${current.state}`]), ...names.map(describe)];
-  const replaced = names.filter((name) => Object.hasOwn(entered, name));
-  return [`Nothing was corrected, because the order has changed in the meantime: ${changes.join('; ') || 'an event has left its state and values as they were'}.`,
-    replaced.length > 0 && `Your input would replace the new value of ${replaced.join(', ')}.`, 'Check the form, and press the button again.'].filter(Boolean).join(' ');
 }
 
 /* Reads the order again, updates the fields that the user has not changed, and returns the order. */
@@ -81,7 +66,7 @@ export function confirmCorrection(target, onCorrected) {
         if (error.body?.code !== 'version_conflict') throw error;
         const old = order;
         order = await rereadOrder(old, editor);
-        throw refusal(describeConflict(old, order, JSON.parse(changes)));
+        throw refusal(describeConflict(old, order, JSON.parse(changes, parseExact)));
       });
       onCorrected();
     },

@@ -115,6 +115,9 @@ class Ranges(finding.FindingTest):
         self.picture("currency")
         self.tap("#more")
         self.lists("upper", "lower")
+        self.browser.call("Input.dispatchMouseEvent", type="mouseMoved", x=0, y=0)  # A hover stops a refresh.
+        self.browser.run("refreshList()")  # As after any event.
+        self.assertEqual((self.texts("#rows .id"), self.text("#reload")), (["upper", "lower"], "Refresh"))
         self.assertEqual([row["id"] for row in self.export()], ["upper", "lower"])
         self.assertRegex(self.browser.run("savedAs"), r"^bill-total-EUR-\d{4}-\d\d-\d\d-\d{6}\.csv$")
         self.tap("#rows input", "upper")

@@ -16,6 +16,7 @@ export const listing = {
   cursor: null,
   loaded: [],        // The orders of the list, each with its `outline`.
   otherCurrencies: [], // Those of the orders that the last page has omitted for their currency.
+  isExtended: false, // More than the first page was read. With a currency, the list can still be short.
   isLoading: false,
   hasFailed: false,  // A request for the list has failed.
   rejection: null,   // The reason, if the cluster has rejected the list's filters.

@@ -43,8 +43,8 @@ function describeList(isEmpty) {
   return match ? 'Sorted by the time of creation.' : 'Sorted by the time of entering the state. Imported orders count from their import.';
 }
 
-// A long list and the search for failing jobs are too expensive to repeat after each event.
-const isLive = () => listing.loaded.length <= ROWS && !chosen.failing;
+// An extended list and the search for failing jobs are too expensive to repeat after each event.
+const isLive = () => !listing.isExtended && !chosen.failing;
 
 export function updateSelection() {
   drawSelection(listOrders);
@@ -109,7 +109,7 @@ export async function listOrders() {
   listing.listedKey = shown === 'orders' ? listKey() : null;
   if (!listing.listedKey) return;
   const query = listQuery();
-  Object.assign(listing, { listed: query, loaded: [], otherCurrencies: [], cursor: null, isLoading: true, hasFailed: false, outdated: false });
+  Object.assign(listing, { listed: query, loaded: [], otherCurrencies: [], cursor: null, isExtended: false, isLoading: true, hasFailed: false, outdated: false });
   selection.clear();
   drawList();
   await Promise.all([countFiltered(), offerReload(async () => {
@@ -125,7 +125,9 @@ export async function loadMore(limit) {
   drawList();
   await offerReload(async () => {
     const page = await readPage(query, listing.cursor, limit, () => query === listing.listed);
-    if (query === listing.listed) await showPage(before, page);
+    if (query !== listing.listed) return;
+    listing.isExtended = true;
+    await showPage(before, page);
   });
 }
 

@@ -34,6 +34,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -123,7 +124,7 @@ public final class Shop {
     return showOrder(id);
   }
 
-  /** If not even a report accepts the webhook's values, stores them as the text of a report. */
+  /** If not even a report accepts the webhook's values, stores them as ASCII text in a report. */
   private void receive(String path, JsonObject body) {
     if (body == null) {
       throw new JsonParseException("expected an object");
@@ -138,11 +139,23 @@ public final class Shop {
         case "/refunds" -> receiveRefund(read(body, Refund.class));
         default -> receiveReversal(read(body, Reversal.class));
       }
-    } catch (JsonParseException | RefusedException e) {
+    } catch (JsonParseException | IllegalArgumentException | RefusedException e) {
       String paymentId = body.get("payment_id") instanceof JsonPrimitive id ? id.getAsString() : "";
-      String report = "invalid webhook to %s: %.1000s".formatted(path, body);
-      receiveReversal(new Reversal(UUID.randomUUID().toString(), paymentId, 1, "unknown", report));
+      String eventId = UUID.randomUUID().toString();
+      String report = "invalid webhook to %s: %.1000s".formatted(path, toAscii(body.toString()));
+      try {
+        receiveReversal(new Reversal(eventId, paymentId, 1, "unknown", report));
+      } catch (IllegalArgumentException | RefusedException _) {
+        // The payment's id cannot be stored either.
+        receiveReversal(new Reversal(eventId, "unknown", 1, "unknown", report));
+      }
     }
+  }
+
+  private static String toAscii(String text) {
+    return text.chars()
+        .mapToObj(unit -> unit < 128 ? Character.toString(unit) : "\\u%04x".formatted(unit))
+        .collect(Collectors.joining());
   }
 
   /** Parses the object's text, because Gson would truncate 19.99 in the object itself to 19. */
@@ -242,8 +255,12 @@ public final class Shop {
     findSale(paymentId).ifPresent(sale -> values.put("suspends", sale));
     try {
       quorder.create("report-" + reversal.id(), "remittance", values);
-    } catch (AlreadyExistsException expected) {
-      // A redelivery.
+    } catch (AlreadyExistsException _) { // A redelivery, unless an unrelated order has the id.
+      Order known = quorder.get("report-" + reversal.id());
+      if (!known.machine().equals("remittance")
+          || !paymentId.equals(known.attributes().get("conflicts_with"))) {
+        quorder.create("report-" + UUID.randomUUID(), "remittance", values);
+      }
     }
   }
 

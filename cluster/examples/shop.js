@@ -6,7 +6,7 @@ import { createHmac, randomUUID, timingSafeEqual } from 'node:crypto';
 import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { AlreadyExists, Client, InvalidTransition, NotFound, RequestIdReused } from 'quorder';
+import { AlreadyExists, BadRequest, Client, InvalidTransition, NotFound, RequestIdReused } from 'quorder';
 
 const PRICES = new Map([['mug', 1999], ['tea', 450]]); // In cents.
 const { PAYMENT_SECRET } = process.env;
@@ -86,12 +86,16 @@ async function receiveReversal({ payment_id, event_id, cents, currency, report }
   if (!Number.isInteger(cents)) throw new TypeError('expected cents');
   const conflicts_with = String(payment_id || 'unknown').slice(0, 200); // No valid id is that long.
   const suspends = await findSale(conflicts_with);
-  try { // The amount may be 0 or negative.
-    const values = { cents: Math.max(Math.abs(cents), 1), currency, conflicts_with, report };
-    if (suspends) values.suspends = suspends;
+  // The amount may be 0 or negative.
+  const values = { cents: Math.max(Math.abs(cents), 1), currency, conflicts_with, report };
+  if (suspends) values.suspends = suspends;
+  try {
     await q.create(`report-${event_id}`, 'remittance', values);
   } catch (error) {
     if (!(error instanceof AlreadyExists)) throw error;
+    const { machine, attributes } = await q.get(`report-${event_id}`);
+    const isRedelivery = machine === 'remittance' && attributes.conflicts_with === conflicts_with;
+    if (!isRedelivery) await q.create(`report-${randomUUID()}`, 'remittance', values);
   }
 }
 
@@ -108,14 +112,22 @@ async function findSale(payment_id) {
 
 const WEBHOOKS = new Map([['/payments', receivePayment], ['/refunds', receiveRefund], ['/reversals', receiveReversal]]);
 
-/** If not even a report accepts the webhook's values, stores them as the text of a report. */
+/** If the client cannot encode a value, it throws BadRequest with the outcome `failed`. */
+const isInvalid = (error) => error instanceof TypeError || error instanceof BadRequest || error.outcome === 'refused';
+const toAscii = (text) => text.replace(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+/** If not even a report accepts the webhook's values, stores them as ASCII text in a report. */
 async function receive(path, body) {
   try {
     await WEBHOOKS.get(path)(body);
   } catch (error) {
-    if (!(error instanceof TypeError || error.outcome === 'refused')) throw error;
-    const report = `invalid webhook to ${path}: ${JSON.stringify(body).slice(0, 1000).toWellFormed()}`;
-    await receiveReversal({ ...body, event_id: randomUUID(), cents: 1, currency: 'unknown', report });
+    if (!isInvalid(error)) throw error;
+    const report = `invalid webhook to ${path}: ${toAscii(JSON.stringify(body)).slice(0, 1000)}`;
+    const fallback = { event_id: randomUUID(), cents: 1, currency: 'unknown', report };
+    await receiveReversal({ ...fallback, payment_id: body?.payment_id }).catch((again) => {
+      if (!isInvalid(again)) throw again;
+      return receiveReversal(fallback); // The payment's id cannot be stored either.
+    });
   }
 }
 

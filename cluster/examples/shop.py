@@ -43,7 +43,7 @@ def place_order(order_id, body):
 def receive_payment(body):
     """The provider repeats its message until it gets status 200, so a refused payment becomes a report."""
     try:
-        if body["cents"] != 0:  # Otherwise the provider has only checked a card.
+        if body["cents"] != 0 or body["cents"] is False:  # With 0, the provider has only checked a card.
             record_payment(body)
     except Refused as error:
         receive_reversal(dict(body, event_id=uuid.uuid4(),
@@ -68,6 +68,8 @@ def record_payment(body):
 
 def receive_refund(body):
     payment_id, refund_id = body["payment_id"], body["refund_id"]
+    if not refund_id:
+        raise ValueError("expected refund_id")
     values = {"refund_id": refund_id, "refund_cents": body["cents"]}
     try:
         try:
@@ -94,8 +96,13 @@ def receive_reversal(body):
               "report": body["report"]}
     if sale := find_sale(payment_id):
         values["suspends"] = sale
-    with contextlib.suppress(AlreadyExists):
-        q.create(f"report-{body['event_id']}", "remittance", values)
+    report_id = f"report-{body['event_id']}"
+    try:
+        q.create(report_id, "remittance", values)
+    except AlreadyExists:  # A redelivery, unless an unrelated order has the id.
+        known = q.get(report_id)
+        if known.machine != "remittance" or known.attributes.get("conflicts_with") != payment_id:
+            q.create(f"report-{uuid.uuid4()}", "remittance", values)
     return {}
 
 
@@ -112,12 +119,15 @@ WEBHOOKS = {"payments": receive_payment, "refunds": receive_refund, "reversals":
 
 
 def receive(kind, body):
-    """If not even a report accepts the webhook's values, stores them as the text of a report."""
-    try:
+    """If not even a report accepts the webhook's values, stores them as ASCII text in a report."""
+    with contextlib.suppress(KeyError, TypeError, ValueError, Refused):
         return WEBHOOKS[kind](body)
-    except (KeyError, TypeError, ValueError, Refused):
-        return receive_reversal(dict(body, event_id=uuid.uuid4(), cents=1, currency="unknown",
-                                     report=f"invalid webhook to /{kind}: {json.dumps(body):.1000}"))
+    fallback = {"event_id": uuid.uuid4(), "cents": 1, "currency": "unknown",
+                "report": f"invalid webhook to /{kind}: {json.dumps(body):.1000}"}
+    try:
+        return receive_reversal(dict(fallback, payment_id=body.get("payment_id")))
+    except Refused:  # The payment's id cannot be stored either.
+        return receive_reversal(fallback)
 
 
 def has_report(payment_id):

@@ -109,6 +109,37 @@ class OtherMachines(Backends):
             self.assertEqual(report["report"], "dispute")
             self.assertEqual(self.new_reports(port, "/reversals", dispute), [])
 
+    def test_a_report_whose_id_is_taken_is_stored(self):
+        """A sale has the id, or a report about another payment."""
+        for port in self.ports:
+            dispute = {"cents": 450, "currency": "EUR", "report": "dispute"}
+            with self.cluster.client(self.rng) as client:
+                client.call("resource.put", kind="stock", name="tea", capacity=100)
+                client.call("order.create", id=f"report-sale-{port}", machine="purchase",
+                            attributes={"customer_id": "c", "goods": {"tea": 1}, "total_cents": 450})
+            for event, payment in ("sale", "p-1"), ("shared", "p-2"), ("shared", "p-3"):
+                (report,) = self.new_reports(port, "/reversals",
+                                             dict(dispute, event_id=f"{event}-{port}", payment_id=payment))
+                self.assertEqual((report["conflicts_with"], report["report"]), (payment, "dispute"))
+
+    def test_a_string_that_cannot_be_stored_is_escaped(self):
+        for port in self.ports:
+            valid = {"payment_id": "p-1", "order_id": "o-1", "refund_id": f"r-{port}",
+                     "event_id": f"e-{port}", "cents": 1, "currency": "EUR", "report": "dispute"}
+            for path in "/payments", "/refunds", "/reversals":
+                (report,) = self.new_reports(port, path, dict(valid, payment_id="é\0"))
+                self.assertEqual(report["conflicts_with"], "unknown")
+                self.assertRegex(report["report"], r"^invalid webhook[ -~]*u00e9[ -~]*$")
+            (report,) = self.new_reports(port, "/reversals", dict(valid, report="a\0"))
+            self.assertEqual(report["conflicts_with"], "p-1")
+            # Go replaces a lone surrogate, so only the amount makes it reject these payments.
+            for number, (path, change) in enumerate(itertools.product(
+                    ("/payments", "/refunds", "/reversals"),
+                    ({"payment_id": "a\ud800"}, {"payment_id": "a" + "😀" * 300},
+                     {"report": "a\ud800", "order_id": "a\ud800", "refund_id": "a\ud800"}))):
+                body = dict(valid, event_id=f"e-{port}-{number}", refund_id=f"r-{port}-{number}", cents=-1)
+                self.assertEqual(len(self.new_reports(port, path, body | change)), 1, (path, change))
+
 
 class Shop(Backends):
     machines = [definition(path) for path in MACHINES.glob("*.yaml")]
@@ -217,7 +248,8 @@ class Shop(Backends):
         valid = {"payment_id": "p-bad", "refund_id": "r-bad", "event_id": "e-bad", "cents": 1,
                  "currency": "EUR", "report": "dispute"}
         webhooks = [("/payments", {"payment_id": "p-bad", "currency": "EUR"}),
-                    *(("/payments", dict(valid, cents=cents)) for cents in (None, 19.99, "20.00", 2 ** 70)),
+                    *(("/payments", dict(valid, cents=cents))
+                      for cents in (None, False, 19.99, "20.00", 2 ** 70)),
                     ("/payments", dict(valid, payment_id="x" * 70_000)),
                     ("/refunds", dict(valid, refund_id="x" * 125)),
                     ("/refunds", dict(valid, refund_id=f"r-{port}", cents="5.00")),
@@ -229,6 +261,12 @@ class Shop(Backends):
             self.assertEqual(report["conflicts_with"], body["payment_id"][:200])
         (report,) = self.new_reports(port, "/reversals", dict(valid, cents="19.99"))
         self.assertRegex(report["report"], r"^invalid webhook.*19\.99")
+
+    def check_empty_refund_id(self, port):
+        for cents in 100, 200:
+            (report,) = self.new_reports(port, "/refunds",
+                                         {"payment_id": "p-file", "refund_id": "", "cents": cents})
+            self.assertEqual(report["conflicts_with"], "p-file")
 
     def check_search_for_the_sale(self, port):
         """A report suspends the first of two sales."""
@@ -280,6 +318,7 @@ class Shop(Backends):
         self.check_unusual_webhooks()
         for port in self.ports:
             self.check_invalid_values(port)
+            self.check_empty_refund_id(port)
             self.check_search_for_the_sale(port)
 
     def check_events(self, node, orders):

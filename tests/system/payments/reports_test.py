@@ -252,7 +252,7 @@ class Reports(shop.Shop):
                     (handlers.on_reversal, None, "second", 1, "EUR", "lost"),
                     (handlers.on_reversal, "", None, None, None, "lost"),
                     *((handlers.on_payment, "odd", "s", cents, "EUR")
-                      for cents in (19.99, "19.99", decimal.Decimal("19.99"), 2 ** 70)),
+                      for cents in (False, 19.99, "19.99", decimal.Decimal("19.99"), 2 ** 70)),
                     (handlers.on_payment, "odd", "s", 1, 978),
                     (handlers.on_payment, 4711, "s", 1, "EUR"),
                     (handlers.on_payment, "x" * 70_000, "s", 1, "EUR"),
@@ -277,6 +277,40 @@ class Reports(shop.Shop):
         self.assertRegex(report.attributes["report"], r"^invalid webhook.*dispute.*19\.99")
         self.assertEqual(self.q.get(payment.sale).state, "SUSPENDED")
 
+    def check_report_whose_id_is_taken(self):
+        """A sale has the id, or a report about another payment."""
+        self.buy("report-sale")
+        for number, event in enumerate(("sale", "shared", "shared")):
+            payment = self.paid(f"taken-{number}")
+            self.handlers.on_reversal(self.q, payment.id, event, 1999, "EUR", "dispute")
+            self.assertEqual([one.attributes["report"] for one in self.reports(payment).values()],
+                             ["dispute"])
+            self.assertEqual(self.q.get(payment.sale).state, "SUSPENDED")
+
+    def check_empty_refund_id(self):
+        payment = self.paid("empty")
+        self.deliver_refund(self.books.refund(payment.id, 100))
+        for cents in 200, 300:
+            self.handlers.on_refund(self.q, payment.id, "", cents)
+        self.assertEqual(sorted(one.attributes["cents"] for one in self.reports(payment).values()),
+                         [200, 300])
+        self.assertEqual(self.q.get(payment.id).attributes["refunded_cents"], 100)
+
+    def check_strings_that_cannot_be_stored(self):
+        handlers = self.handlers
+        for bad in "é\0", "é\ud800":
+            for named, handler, *values in (("unknown", handlers.on_payment, bad, "s", 1, "EUR"),
+                                            ("unknown", handlers.on_refund, bad, "escaped", 1),
+                                            ("unknown", handlers.on_reversal, bad, "escaped", 1, "EUR", "x"),
+                                            ("odd", handlers.on_payment, "odd", bad, 1, "EUR"),
+                                            ("odd", handlers.on_refund, "odd", bad, 1),
+                                            ("odd", handlers.on_reversal, "odd", "escaped", 1, "EUR", bad)):
+                known = self.orders("remittance")
+                handler(self.q, *values)
+                (report,) = (one for key, one in self.orders("remittance").items() if key not in known)
+                self.assertEqual(report.attributes["conflicts_with"], named)
+                self.assertIn(ascii(bad)[1:-1], report.attributes["report"])
+
     def check_token_that_cannot_read_sales(self):
         payment = self.paid("unread")
         self.call("access.put", name="hook", may=["read", "write"], machines=["remittance"],
@@ -284,7 +318,10 @@ class Reports(shop.Shop):
         with quorder.Client(self.cluster.address(1), token="hook", timeout=harness.HANG) as q:
             for _ in range(2):
                 self.handlers.on_reversal(q, payment.id, "unread", 1999, "EUR", "dispute")
-        self.assertEqual(list(self.reports(payment)), ["report-unread"])
+            self.assertEqual(list(self.reports(payment)), ["report-unread"])
+            self.buy("report-hidden")
+            self.handlers.on_reversal(q, payment.id, "hidden", 1999, "EUR", "dispute")
+        self.assertEqual(len(self.reports(payment)), 2)
         self.assertEqual(self.q.get(payment.sale).state, "SUSPENDED")
 
     def check_report_with_a_wrong_id(self):
@@ -320,6 +357,48 @@ class Reports(shop.Shop):
             if end == "PAID":
                 self.resume(sale)
             self.expect(payment, "APPLIED", end, 0)
+
+    def cancel_refund(self, payment):
+        refund = self.books.refund(payment.id, payment.cents)
+        self.deliver_refund(refund)
+        self.deliver_report(self.books.fail_refund(*refund))
+        self.record_reports(payment)
+        self.q.send(*self.reports(payment), "void")
+
+    def check_kept_money_for_an_unpaid_sale(self):
+        payment = self.books.charge("unpaid")
+        self.deliver(payment)
+        self.cancel_refund(payment)
+        self.buy(payment.sale)
+        self.assertRaises(quorder.InvalidTransition, self.q.send, payment.id, "apply", sale=payment.sale)
+        self.shell(shop.ALLOW_APPLY.replace("PAYMENT", payment.id), "operator")
+        self.q.send(payment.id, "apply", sale=payment.sale)
+        self.expect(payment, "APPLIED", "PAID", 0)
+
+    def check_kept_money_that_pays_no_sale(self):
+        """The payment has no sale, or is the second one. A later refund does not stop the sale."""
+        first = self.paid("paid-twice")
+        for sale in None, first.sale:
+            payment = self.books.charge(sale)
+            self.deliver(payment)
+            self.cancel_refund(payment)
+            self.shell(shop.CLOSE.replace("PAYMENT", payment.id), "operator")
+            self.deliver(payment)
+            self.assertEqual((self.q.get(payment.id).state, self.reports(payment)), ("CLOSED", {}))
+            self.deliver_refund(self.books.refund(payment.id, 1999))
+            self.assertEqual(len(self.reports(payment)), 1)
+        self.expect(first, "APPLIED", "PAID", 0)
+
+    def check_capture_that_fails_again(self):
+        """The runbook's suffix records the second failure, so nothing is refunded."""
+        (suffix,) = re.findall(r"`failed-capture` is in .* append `(.*?)`", shop.DECISIONS)
+        payment = self.paid("again")
+        for event in "record_refund", "reverse_refund":
+            self.q.send(payment.id, event, refund_id="failed-capture", refund_cents=1999)
+        self.q.send(payment.id, "dismiss_as_booked", sale=payment.sale)
+        self.q.send(payment.id, "record_refund", refund_id=f"failed-capture{suffix}", refund_cents=1999)
+        self.q.send(payment.sale, "cancel")
+        self.expect(payment, "REFUNDED", "CANCELLED", 0)
 
     def check_webhooks_that_cannot_be_stored(self):
         """The handler raises an exception, so that the provider retries."""
@@ -364,6 +443,12 @@ class Reports(shop.Shop):
         self.check_report_with_a_wrong_id()
         self.check_full_refund_of_a_missed_payment()
         self.check_money_that_the_shop_keeps()
+        self.check_report_whose_id_is_taken()
+        self.check_empty_refund_id()
+        self.check_strings_that_cannot_be_stored()
+        self.check_kept_money_for_an_unpaid_sale()
+        self.check_kept_money_that_pays_no_sale()
+        self.check_capture_that_fails_again()
         self.check_webhooks_that_cannot_be_stored()
         self.check_minor_units()
         self.check_refund_that_was_undone()  # Last, because a file then refuses its row.

@@ -22,6 +22,7 @@ RUNBOOK = (harness.ROOT / "docs/operate/runbooks/lost-writes.md").read_text()
  SET_CAPACITY, AMEND_SHIPPED) = (block for _, block in blocks_of(RUNBOOK))
 DECISIONS = (harness.ROOT / "docs/operate/runbooks/payments.md").read_text()
 (UNDO_OPTIONS,) = re.findall(r"`(--event apply .*?)`", DECISIONS)
+ALLOW_APPLY, CLOSE = re.findall(r"`(quorderctl [^`]*'money kept')`", DECISIONS)
 ((_, SECOND_REPORT),) = blocks_of(DECISIONS)
 CART = {"customer_id": "c-7", "goods": {"mug": 1}, "total_cents": PRICE[0]}
 MUGS = 10_000

@@ -6,7 +6,6 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/hmac"
@@ -22,6 +21,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -87,7 +87,7 @@ type report struct {
 }
 
 // webhook passes signed reports to receive. The provider repeats each until it gets status 200.
-// If not even a report accepts the webhook's values, it stores them as the text of a report.
+// If not even a report accepts the webhook's values, it stores them as ASCII text in a report.
 func (s shop) webhook(receive func(context.Context, report) error) http.HandlerFunc {
 	return serve(func(r *http.Request, body []byte) (any, error) {
 		mac := hmac.New(sha256.New, s.secret)
@@ -105,8 +105,12 @@ func (s shop) webhook(receive func(context.Context, report) error) http.HandlerF
 		}
 		if errors.Is(err, errInvalid) || errors.Is(err, quorder.ErrRefused) {
 			message.EventID, message.Cents, message.Currency = fmt.Sprintf("%x", rand.Uint64()), 1, "unknown"
-			message.Report = fmt.Sprintf("invalid webhook to %s: %.1000s", r.URL.Path, bytes.ToValidUTF8(body, nil))
+			message.Report = fmt.Sprintf("invalid webhook to %s: %.1000s", r.URL.Path, strconv.QuoteToASCII(string(body)))
 			err = s.receiveReversal(r.Context(), message)
+			if errors.Is(err, quorder.ErrRefused) { // The payment's id cannot be stored either.
+				message.PaymentID = "unknown"
+				err = s.receiveReversal(r.Context(), message)
+			}
 		}
 		return struct{}{}, err
 	})
@@ -206,8 +210,12 @@ func (s shop) receiveReversal(ctx context.Context, r report) error {
 		values["suspends"] = sale
 	}
 	_, err = s.q.Create(ctx, "report-"+r.EventID, "remittance", values)
-	if errors.Is(err, quorder.ErrAlreadyExists) {
-		return nil
+	if !errors.Is(err, quorder.ErrAlreadyExists) {
+		return err
+	}
+	known, err := s.q.Get(ctx, "report-"+r.EventID) // A redelivery, unless an unrelated order has the id.
+	if err == nil && (known.Machine != "remittance" || known.Attributes["conflicts_with"] != paymentID) {
+		_, err = s.q.Create(ctx, fmt.Sprintf("report-%x", rand.Uint64()), "remittance", values)
 	}
 	return err
 }

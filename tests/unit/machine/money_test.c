@@ -86,7 +86,7 @@ rejects_wrong_expressions(void **state)
         {"two values", WHEN("sum(goods^, parcel) > 1"), "takes one value"},
         {"no value", WHEN("size(^) > 1"), "write a name"},
         {"an open call", WHEN("1 < sum(goods^"), "write it like `sum(goods)`"},
-        {"another function", WHEN("^round(n1) > 1"), "size, min, max or add_months"},
+        {"another function", WHEN("^round(n1) > 1"), "add_open_days or at_time"},
         {"a string first", ENTRY("set: {tags: name ^+ tags}"), "write a list first"},
         {"an integer as item", ENTRY("set: {tags: tags ^+ 1}"), "one string after it"},
         {"two lists", ENTRY("set: {tags: tags ^- ids}"), "a list with a list: write a list"},

@@ -64,8 +64,12 @@ class Life(PageTest, relay.Test):
         self.browser.picture(self.cluster.directory / f"large-{width}.png")
         self.assertLess(self.browser.run("document.querySelector('#facts').scrollHeight"), 2500)
         self.assertLessEqual(self.browser.run("document.documentElement.scrollWidth"), width)
+        eventually(self.unfold, what="the resources of the shipment")
+
+    def unfold(self):
+        """The feed's first events redraw the order, and a click that spans a redraw is lost."""
         self.tap("#line summary", "2,048 resources")
-        self.see("sku-2047: 2 spent", "#line")
+        return "sku-2047: 2 spent" in self.text("#line")
 
     def test_whole_life(self):
         database = postgres.Server()

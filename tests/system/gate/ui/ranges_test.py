@@ -109,9 +109,13 @@ class Ranges(finding.FindingTest):
         self.create("bill", {"upper": {"total": 60_000, "currency": "EUR"}, "none": {"total": 55_000},
                              "lower": {"total": 50_000, "currency": "eur"},
                              "small": {"total": 100, "currency": "EUR"}})
-        self.open("bill?by=-total&range=50000/&currency=EUR", "are not in EUR", width=390)
+        self.open("bill?by=-total", "50 loaded", width=390)
+        self.see("HUF", "#numbers")
+        self.enter("#numbers [name=at_least]", "500 eur")
+        self.browser.press("Enter")
+        self.see("are not in EUR")
         self.see("2 found", "#total")
-        self.assertEqual(self.texts("#numbers option"), ["EUR", "HUF"])
+        self.assertEqual(self.texts("#numbers option"), ["HUF", "EUR"])
         self.picture("currency")
         self.tap("#more")
         self.lists("upper", "lower")

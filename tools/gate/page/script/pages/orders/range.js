@@ -14,6 +14,7 @@ import { sortedAttribute } from './sorting.js';
 
 const NUMBER_BOUNDS = { at_least: 'At least', below: 'Below' };
 const INTEGER = { type: 'integer' };
+const CURRENCY_CODE = /(?<![a-z])[a-z]{3}(?![a-z])/i;
 
 const rangeDates = new PeriodFields('#dates', '#bounds-problem');
 const numberField = (name) => $(`#numbers [name=${name}]`);
@@ -21,11 +22,17 @@ const rangeCurrency = () => $('#numbers select').value || null;
 
 // -- Integers and money -------------------------------------------------------------------------
 
+/* If each order names its currency, a code in a bound overrides the menu, which has only the currencies read so far. */
+function enteredCurrency() {
+  const typed = Object.keys(NUMBER_BOUNDS).map((name) => CURRENCY_CODE.exec(numberField(name).value)?.[0].toUpperCase());
+  return (sortedAttribute()?.money?.attribute && typed.find((code) => DECIMALS.has(code))) || rangeCurrency();
+}
+
 /* Returns { units }, which is an empty string for no bound, or { problem }. */
 function readNumber(name) {
   const text = numberField(name).value.trim();
   if (text === '') return { units: '' };
-  if (rangeCurrency()) return parseMoney(text, rangeCurrency());
+  if (enteredCurrency()) return parseMoney(text, enteredCurrency());
   return fitsType(INTEGER, text) ? { units: String(BigInt(text)) } : { problem: 'enter a whole number of at most 64 bits, without separators.' };
 }
 
@@ -49,7 +56,10 @@ function applyNumbers() {
   $('#bounds-problem').textContent = describeNumbersProblem();
   if (bounds.some(({ problem }) => problem)) return;
   const range = bounds.some(({ units }) => units) ? bounds.map(({ units }) => units).join('/') : null;
-  choose({ range, currency: sortedAttribute().money?.attribute ? rangeCurrency() : null });
+  const currency = sortedAttribute().money?.attribute ? enteredCurrency() : null;
+  // The code moves to the menu. Otherwise, it would override the user's next choice there.
+  for (const field of Object.keys(NUMBER_BOUNDS).map(numberField)) field.value = field.value.replace(CURRENCY_CODE, '').trim();
+  choose({ range, currency });
 }
 
 let currenciesOf = null; // The machine and the attribute whose currencies are in the menu.

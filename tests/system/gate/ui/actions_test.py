@@ -28,7 +28,7 @@ events:
 LOSE_NEXT_RESPONSE = """{
   const real = fetch;
   window.fetch = async (path, options) => {
-    if (!options?.body) return real(path, options);
+    if (!options?.body || options.body.includes('dry_run')) return real(path, options);
     window.fetch = real;
     await real(path, options);
     throw new TypeError('lost');
@@ -148,9 +148,28 @@ class Actions(finding.FindingTest):
         self.browser.run(LOSE_NEXT_RESPONSE)
         self.confirm_erasure(11)
         self.see("The outcome is unknown", "#ask")
-        self.assertNotIn("email", self.attributes("eva-11"))
+        self.ship({"eva-later": {"email": "eva@example.com"}})
         self.tap("#ask .main")
         self.see("Forgotten: the person of order eva-1 Erased in 11 ended orders: email.", "#ask")
+        self.assertEqual([n for n in (*range(12), "later") if "email" in self.attributes(f"eva-{n}")],
+                         ["later"])
+
+    def test_an_erasure_asks_again_if_other_orders_match(self):
+        self.ship({f"ann-{n}": {"email": "ann@example.com"} for n in range(2)})
+        self.open("sale//ann-0", "Forget person")
+        self.tap("#forget")
+        self.select("#ask select", "1")
+        self.see("number of orders (2)", "#ask")
+        self.amend("ann-0", email="tom@example.com")
+        self.ship({"ann-2": {"email": "ann@example.com"}})
+        self.confirm_erasure(2)
+        self.see("Nothing was erased, because the matching orders have changed", "#ask")
+        self.see("ann-2 (ann@example.com)", "#ask")
+        self.assertIn("email", self.attributes("ann-1"))
+        self.assertEqual(self.texts("#ask button:disabled"), ["Forget"])
+        self.confirm_erasure(2)
+        self.see("Forgotten: 2 orders, but not order ann-0", "#ask")
+        self.assertEqual(["email" in self.attributes(f"ann-{n}") for n in range(3)], [True, False, False])
 
     def test_an_order_shows_that_it_waits_for_its_erasure(self):
         self.create("sale", {"live": {"email": "bob@example.com"}})

@@ -1,7 +1,9 @@
-// The dialog that forgets a person. It shows the result of a dry run, and after the confirmation the real result.
+// The dialog that forgets a person. It shows the result of a dry run, and after the confirmation erases exactly those
+// orders, by id.
 
 import { chosen } from '../../base/address.js';
 import { attributeOf, findable, looseForm, searchable } from '../../base/attributes.js';
+import { forEachInWindow } from '../../base/common.js';
 import { count, describeValue, number } from '../../base/format.js';
 import { Problem, callGateway, changeHeaders, path } from '../../base/gateway.js';
 import { formatValue } from '../../base/json.js';
@@ -46,7 +48,7 @@ async function describeOthers(scopes) {
   return warnings.filter(Boolean);
 }
 
-const noneForgotten = () => ({ forgotten: 0, waiting: 0, erased: [], personal: [], waiting_orders: [], selected: [], spellings: [], others: [] });
+const noneForgotten = () => ({ forgotten: 0, waiting: 0, erased: [], personal: [], waiting_orders: [], selected: [], spellings: [], others: [], ids: [] });
 
 /* Calls order.forget page by page, and adds the results to `sum`, which stays valid if a call fails. Returns false if a
  * dry run has found too many orders. */
@@ -108,6 +110,13 @@ function expectOrders(dialog, expected) {
   typed.oninput();
 }
 
+/* Adds the result of a dry run to `sum`, with the sorted `ids` of its orders. Returns false if they are too many. */
+async function predictForgetting(selects, sum) {
+  const isComplete = await forgetOrders({ ...selects, reason: 'dry run', dry_run: true }, sum);
+  sum.ids = selects.id ? [selects.id] : sum.selected.map(({ id }) => id).sort();
+  return isComplete;
+}
+
 async function previewForgetting(dialog) {
   const { choices, preview, problem } = dialog;
   const sum = noneForgotten();
@@ -117,7 +126,7 @@ async function previewForgetting(dialog) {
   preview.replaceChildren(element('p', { className: 'soft' }, 'Checking what would be erased…'));
   try {
     const selects = forgetSelection(dialog);
-    const isComplete = await forgetOrders({ ...selects, reason: 'dry run', dry_run: true }, sum);
+    const isComplete = await predictForgetting(selects, sum);
     if (selects.id) sum.others = await describeOthers(dialog.scopes);
     if (sum !== dialog.latest) return;
     if (sum.spellings.length > 0) choices.replaceChildren(...spellingChoices(sum.spellings, () => previewForgetting(dialog)));
@@ -132,36 +141,61 @@ async function previewForgetting(dialog) {
   }
 }
 
-/* A retry does not report the data that an earlier attempt has erased, so this adds it from the dry run. */
-function addEarlierAttempts(sum, previewed) {
-  sum.forgotten = Math.max(sum.forgotten, previewed.forgotten + previewed.waiting - sum.waiting);
-  for (const key of ['erased', 'personal']) sum[key] = [...new Set([...previewed[key], ...sum[key]])];
+/* Reports whether the preview still has the orders that match. If not, the user must confirm a new one. */
+async function checkPreview(dialog) {
+  const current = noneForgotten();
+  await predictForgetting(forgetSelection(dialog), current);
+  if (formatValue(current.ids) === formatValue(dialog.latest.ids)) return true;
+  await previewForgetting(dialog);
+  showProblem(dialog.problem, 'Nothing was erased, because the matching orders have changed in the meantime. Check them, and confirm again.');
+  return false;
 }
 
-function describeOutcome({ waiting, erased, others }, id) {
+/* Erases the previewed orders that no response has confirmed yet, and adds the results to `dialog.done`. */
+async function erasePreviewed({ latest: previewed, done, reason, mayHaveErased }) {
+  await forEachInWindow(previewed.ids.filter((id) => !done.ids.includes(id)), (id) => forgetOrders({ id, reason: reason.value }, done)
+    .then(() => done.ids.push(id), (error) => error.status === 404 || Promise.reject(error)), () => true); // Retention may have removed it.
+  done.others = previewed.others;
+  // A retry does not name the attributes that an earlier attempt has erased in these orders.
+  if (mayHaveErased) done.erased = [...new Set([...previewed.erased, ...done.erased])];
+}
+
+/* `id` is the opened order, which may no longer have the value that has selected the others. */
+function describeOutcome({ ids, waiting, erased, others }, id) {
+  if (ids.length === 0) return 'Nothing was erased';
   if (waiting === 0 && others.length > 0) return `Only order ${id} was forgotten`;
-  return `${waiting > 0 ? 'Not completely forgotten yet' : erased.length > 0 ? 'Forgotten' : 'No attribute was erased'}: the person of order ${id}`;
+  const subject = ids.includes(id) ? `the person of order ${id}` : `${count(ids.length, 'order')}, but not order ${id}`;
+  return `${waiting > 0 ? 'Not completely forgotten yet' : erased.length > 0 ? 'Forgotten' : 'No attribute was erased'}: ${subject}`;
 }
 
 async function sendForgetting(dialog) {
-  const { scope, choices, reason, typed, problem, button, latest: previewed } = dialog;
-  const sum = { ...noneForgotten(), others: previewed.others };
+  const { problem, button, done } = dialog;
+  try {
+    await erasePreviewed(dialog);
+    const title = describeOutcome(done, dialog.id);
+    if (isInOpenDialog(button)) showDialog(title, element('div', { className: 'whole', role: 'status' }, ...describeForgetting(done, true)), closeButtons());
+    else showNotice(element('b', {}, title), ...describeForgetting(done, true));
+  } catch (error) {
+    const progress = done.ids.length > 0 ? ` Confirmed so far: ${count(done.forgotten, 'order')} forgotten, ${number(done.waiting)} waiting.` : '';
+    showProblem(problem, `${isRejected(error) ? error.message : 'The outcome is unknown. Try again; a retry is safe.'}${progress}`);
+    dialog.mayHaveErased ||= !isRejected(error) || done.ids.length > 0;
+  }
+  dialog.onErased();
+}
+
+/* Another dry run would not find erased orders, so the selection stays fixed once any may have been erased. */
+async function submitForgetting(dialog) {
+  const { scope, choices, typed, problem, button } = dialog;
   const selectors = [scope, ...choices.querySelectorAll('input')];
   for (const control of [button, typed, ...selectors]) control.disabled = true;
   try {
-    await forgetOrders({ ...forgetSelection(dialog), reason: reason.value }, sum);
-    if (dialog.mayHaveErased) addEarlierAttempts(sum, previewed);
-    const title = describeOutcome(sum, dialog.id);
-    if (isInOpenDialog(button)) showDialog(title, element('div', { className: 'whole', role: 'status' }, ...describeForgetting(sum, true)), closeButtons());
-    else showNotice(element('b', {}, title), ...describeForgetting(sum, true));
+    if (dialog.mayHaveErased || await checkPreview(dialog)) await sendForgetting(dialog);
   } catch (error) {
-    const done = sum.forgotten + sum.waiting > 0 ? ` So far: ${count(sum.forgotten, 'order')} forgotten, ${number(sum.waiting)} waiting.` : '';
-    showProblem(problem, `${isRejected(error) ? error.message : 'The outcome is unknown. Try again; a retry is safe.'}${done}`);
-    dialog.mayHaveErased ||= !isRejected(error) || done !== '';
-    // Another dry run would no longer find the erased orders, so the selection stays fixed.
-    for (const control of [button, typed, ...(dialog.mayHaveErased ? [] : selectors)]) control.disabled = false;
+    if (!(error instanceof Problem)) throw error;
+    showProblem(problem, `Nothing was erased. ${error.message}`);
   }
-  dialog.onErased();
+  for (const control of [typed, ...(dialog.mayHaveErased ? [] : selectors)]) control.disabled = false;
+  typed.oninput();
 }
 
 /* Calls `onErased` after each attempt, because a failed one may have erased some orders. */
@@ -175,7 +209,7 @@ export function confirmForgetting(order, outline, onErased) {
   const preview = element('div', { className: 'whole', role: 'status' });
   const problem = problemElement();
   const button = element('button', { className: 'main danger' }, 'Forget');
-  const dialog = { id: order.id, scopes, scope, reason, typed, choices, preview, problem, button, onErased, mayHaveErased: false };
+  const dialog = { id: order.id, scopes, scope, reason, typed, choices, preview, problem, button, onErased, done: noneForgotten(), mayHaveErased: false };
   const form = showDialog(`Forget the person of order ${order.id}?`, element('p', { className: 'soft' }, 'This erases personal data, and cannot be undone.'),
     element('label', {}, element('span', {}, `Orders of “${order.machine}”`), scope),
     element('p', { className: 'soft small', hidden: scopes.length > 1 || searchable(outline).length === 0 },
@@ -188,7 +222,7 @@ export function confirmForgetting(order, outline, onErased) {
   };
   form.onsubmit = (event) => {
     event.preventDefault();
-    sendForgetting(dialog);
+    submitForgetting(dialog);
   };
   expectOrders(dialog, 0);
 }

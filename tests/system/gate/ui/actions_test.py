@@ -171,6 +171,12 @@ class Actions(finding.FindingTest):
         self.see("Forgotten: 2 orders, but not order ann-0", "#ask")
         self.assertEqual(["email" in self.attributes(f"ann-{n}") for n in range(3)], [True, False, False])
 
+        self.open("sale//ann-0", "tom@example.com", "#detail")
+        self.click("#forget")
+        self.select("#ask select", "0")
+        self.confirm_erasure(1)
+        self.see("Only order ann-0 was forgotten", "#ask")
+
     def test_an_order_shows_that_it_waits_for_its_erasure(self):
         self.create("sale", {"live": {"email": "bob@example.com"}})
         self.assertEqual(self.ctl("order", "get", "live").stderr, "")

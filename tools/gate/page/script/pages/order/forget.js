@@ -161,9 +161,9 @@ async function erasePreviewed({ latest: previewed, done, reason, mayHaveErased }
 }
 
 /* `id` is the opened order, which may no longer have the value that has selected the others. */
-function describeOutcome({ ids, waiting, erased, others }, id) {
+function describeOutcome({ ids, waiting, erased }, id) {
   if (ids.length === 0) return 'Nothing was erased';
-  if (waiting === 0 && others.length > 0) return `Only order ${id} was forgotten`;
+  if (ids.length === 1) return waiting > 0 ? `Not completely forgotten yet: order ${ids[0]}` : `Only order ${ids[0]} was forgotten`;
   const subject = ids.includes(id) ? `the person of order ${id}` : `${count(ids.length, 'order')}, but not order ${id}`;
   return `${waiting > 0 ? 'Not completely forgotten yet' : erased.length > 0 ? 'Forgotten' : 'No attribute was erased'}: ${subject}`;
 }

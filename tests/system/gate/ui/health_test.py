@@ -1,6 +1,7 @@
 """
 Goal: the web UI shows green only for what it has verified, and explains a failure in plain words.
-Method: Chromium against one node with access control, a gateway that delivers webhooks, and their receiver.
+Method: Chromium against three nodes with access control, a gateway that delivers webhooks, and their
+receiver.
 """
 
 from harness import eventually, gate
@@ -22,7 +23,7 @@ events: {send: {from: NEW, to: SENT}}
 class Health(layout_test.LayoutTest):
     @classmethod
     def setUpClass(cls):
-        cls.company = Company("health")
+        cls.company = Company("health", nodes=3)
         cls.cluster, cls.receiver = cls.company.cluster, Receiver()
         cls.addClassCleanup(cls.receiver.shutdown)
         key = cls.cluster.directory / "webhook.key"
@@ -97,14 +98,27 @@ class Health(layout_test.LayoutTest):
             self.tap("#ask .main")
             self.see(message, "#ask")
 
-    def test_without_nodes_nothing_is_green(self):
+    def test_without_a_quorum_nothing_is_green(self):
+        self.ask("PUT", "/consumers/idle", {})
         self.open("", "All nodes are up")
         self.see("No problems found", "#calm")
-        self.cluster.kill_at_once(self.cluster.all())
+        self.go("Consumers")
+        self.see("idle no worker", "#consumers")
+        self.go("Overview")
+        leader = self.cluster.leader()
+        self.cluster.kill_at_once(self.cluster.others(leader))
+        self.see("No leader", "#health")
+        self.assertIn("Problems cannot be checked", self.text("#calm"))
+        self.cluster.kill(leader)
         self.see("Unreachable", "#health")
         self.see("Node 1 unknown", "#members")
         self.see("Problems cannot be checked", "#calm")
         self.picture("unreachable")
         self.see("The cluster does not respond.", "#away")
+        self.go("Consumers")
+        self.see("idle unknown", "#consumers")
         self.cluster.start()
+        self.see("idle no worker", "#consumers")
+        self.go("Overview")
         self.see("All nodes are up", "#health")
+        self.ask("DELETE", "/consumers/idle")

@@ -8,6 +8,9 @@ const ERROR_MS = 8000; // How long the error of a failed request is shown.
 
 export let errorUntil = 0;
 
+/* Without a leader or a response, the data on the page may be outdated, and must not be shown as healthy. */
+export const isClusterVerified = () => ['good', 'warn'].includes($('#health').dataset.tone);
+
 /* Shows an error that the script has not expected. It stays until the user navigates. */
 export function showScriptError(error) {
   $('#broken').textContent = `The web UI has failed, so this page may be incomplete. Reload it, and report this error if it returns: ${error}`;

@@ -4,7 +4,7 @@ import { chosen, pollView, watchAddress } from '../base/address.js';
 import { count, describeValue, formatTime } from '../base/format.js';
 import { callGateway, path } from '../base/gateway.js';
 import { can, covers, rights } from '../base/rights.js';
-import { showError } from '../components/alerts.js';
+import { isClusterVerified, showError } from '../components/alerts.js';
 import { $, dateElement, element, timeElement } from '../components/dom.js';
 import { replaceItems } from '../components/focus.js';
 import { confirmChange } from '../components/forms/changes.js';
@@ -144,11 +144,18 @@ async function consumerDetail(one) {
       one.stopped === null ? consumerButton(one.name, 'Stop', 'stop', {}) : consumerButton(one.name, 'Start', 'start', {})));
 }
 
+/* Shows the status that each consumer has reported, unless it cannot be verified. */
+export function drawConsumerBadges() {
+  for (const badge of document.querySelectorAll('#consumers [data-status]')) {
+    [badge.dataset.tone, badge.textContent] = isClusterVerified() ? [badge.dataset.statusTone, badge.dataset.status] : ['over', 'unknown'];
+  }
+}
+
 async function consumerRows(one) {
   const [tone, state] = describeConsumer(one);
   const failed = [one.parked > 0 && `${count(one.parked, 'order')} waiting for a retry`, one.dead > 0 && `${count(one.dead, 'dead letter')}`,
     one.lost > 0 && `${count(one.lost, 'event')} lost`].filter(Boolean);
-  return expandableRows(one.name, [tableCell('corner', element('span', { className: 'badge', 'data-tone': tone }, state)),
+  return expandableRows(one.name, [tableCell('corner', element('span', { className: 'badge', 'data-status-tone': tone, 'data-status': state })),
     tableCell('warn', failed.join(' · ') || null), labelledCell('machines', 'soft', one.machines?.join(', ') ?? 'all'),
     labelledCell('oldest open event', 'soft number', one.oldest_at !== null && timeElement(one.oldest_at))],
   chosen.open === one.name && await consumerDetail(one));
@@ -160,6 +167,7 @@ export async function drawConsumers() {
   const rows = await Promise.all((consumers ?? []).map(consumerRows));
   if (!isWanted()) return;
   replaceItems($('#consumers tbody'), ...rows.flat());
+  drawConsumerBadges();
   showNote('consumers', !consumers ? 'You may not list the consumers.'
     : rows.length === 0 ? 'There are no consumers. A consumer delivers events to a worker or a webhook.' : '');
 }

@@ -2,9 +2,10 @@
 
 import { count, number } from '../../base/format.js';
 import { callGateway } from '../../base/gateway.js';
-import { errorUntil } from '../../components/alerts.js';
+import { errorUntil, isClusterVerified } from '../../components/alerts.js';
 import { $, element } from '../../components/dom.js';
 import { noteValidSession } from '../../components/session.js';
+import { drawConsumerBadges } from '../consumers.js';
 import { drawOverview } from './overview.js';
 
 const ANSWER_MS = 10000; // Without a response for this time, the connection counts as lost.
@@ -23,10 +24,13 @@ function memberTile(member) {
 }
 
 function drawHealth(tone, text) {
-  const wasUnknown = $('#members').classList.contains('unknown');
+  const wasVerified = isClusterVerified();
   $('#health').dataset.tone = tone;
   $('#health').textContent = text;
-  if ($('#members').classList.toggle('unknown', tone === 'over') !== wasUnknown) drawOverview();
+  $('#members').classList.toggle('unknown', tone === 'over');
+  if (isClusterVerified() === wasVerified) return;
+  drawOverview();
+  drawConsumerBadges();
 }
 
 function drawUnknownHealth({ status }) {

@@ -9,7 +9,7 @@ import { machines, statesOf, total } from '../../base/machines.js';
 import { diagnosisOf, isFailing, reasonOf } from '../../base/reasons.js';
 import { can } from '../../base/rights.js';
 import { isDeadLetter } from '../../base/states.js';
-import { throttle } from '../../components/alerts.js';
+import { isClusterVerified, throttle } from '../../components/alerts.js';
 import { $, element, timeElement } from '../../components/dom.js';
 import { replaceItems } from '../../components/focus.js';
 import { stateBadge } from '../../components/links.js';
@@ -105,7 +105,7 @@ function drawWelcome() {
 
 /* Returns the class and the text that replace an empty list of problems. */
 function describeCalm(isComplete, busy) {
-  if ($('#members').classList.contains('unknown')) return ['', 'Problems cannot be checked until the cluster responds.'];
+  if (!isClusterVerified()) return ['', 'Problems cannot be checked until the cluster responds and has a leader.'];
   if (!hasSurveyed) return ['loading', 'Checking…'];
   if (!isComplete) return ['', 'Some machines have not been checked yet.'];
   const places = troubledConsumers ? 'queues and consumers' : 'queues';

@@ -124,6 +124,16 @@ class Actions(finding.FindingTest):
         self.browser.run("retry.click()")
         self.see(f"Nothing was done. Event {second} is no longer", "#missed")
 
+        self.create("sale", {"letter-3": {}})
+        self.fail_events("mail", 1)
+        self.open("sale?show=consumers&open=mail", "dead letter", "#consumers li")
+        self.tap("#consumers li button", "Skip")
+        self.browser.run(LOSE_NEXT_RESPONSE)
+        self.tap("#ask .main")
+        self.see("The outcome is unknown", "#ask")
+        self.tap("#ask .main")
+        self.see("Your first attempt has skipped it", "#missed")
+
     def test_an_erasure_assumes_no_scope_and_reports_all_that_it_did(self):
         self.ship({f"eva-{n}": {"email": "eva@example.com", "total": 4990} for n in range(12)})
         self.open("sale//eva-0?match=total=4990", "Forget person", width=390)

@@ -7,7 +7,7 @@ import { can, covers, rights } from '../base/rights.js';
 import { isClusterVerified, showError } from '../components/alerts.js';
 import { $, dateElement, element, timeElement } from '../components/dom.js';
 import { replaceItems } from '../components/focus.js';
-import { confirmChange } from '../components/forms/changes.js';
+import { confirmChange, isRejected } from '../components/forms/changes.js';
 import { linkTo } from '../components/links.js';
 import { clearNotices, showNotice } from '../components/notices.js';
 import { expandableRows, labelledCell, showNote, tableCell } from '../components/tables.js';
@@ -56,10 +56,13 @@ export function describeConsumer(one) {
   return [one.dead > 0 ? 'bad' : failures || reason ? 'warn' : lag ? 'busy' : 'good', [failures, reason, lag].filter(Boolean).join(', ') || 'up to date'];
 }
 
-async function changeConsumer(name, verb, body) {
+/* `isRetry` is set if the response to an earlier attempt was lost. */
+async function changeConsumer(name, verb, body, isRetry = false) {
   clearNotices(); // That of an earlier action would seem to describe this one.
   const result = await callGateway(`/consumers/${path(name)}/${verb}`, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) });
-  if (result.count === 0) {
+  if (result.count === 0 && isRetry) {
+    showNotice(element('b', {}, `Event ${body.seqs[0]} is no longer a failed event of “${name}”.`), ' Your first attempt has skipped it, unless it was delivered or skipped just before.');
+  } else if (result.count === 0) {
     showNotice(element('b', {}, 'Nothing was done.'), body.seqs ? ` Event ${body.seqs[0]} is no longer a failed event of “${name}”: it was delivered or skipped in the meantime.`
       : ` “${name}” has no failed events any more: they were delivered or skipped in the meantime.`);
   }
@@ -70,12 +73,16 @@ const consumerButton = (name, text, verb, body) => element('button', { type: 'bu
   onclick: () => changeConsumer(name, verb, body).catch(showError) }, text);
 
 function confirmSkip(name, { seq, id }) {
+  let isRetry = false;
   confirmChange({
     title: `Skip this event of ${id}?`,
     text: `“${name}” will never process event ${seq}. Later events of the order continue.`,
     fields: [],
     verb: 'Skip event',
-    send: () => changeConsumer(name, 'skip', { seqs: [seq] }),
+    send: () => changeConsumer(name, 'skip', { seqs: [seq] }, isRetry).catch((error) => {
+      isRetry ||= !isRejected(error);
+      throw error;
+    }),
   });
 }
 

@@ -245,3 +245,15 @@ class Actions(finding.FindingTest):
         self.assertEqual(self.attributes("moved"), {
             "address": address | {"zip": "1020", "bell": {"name": "Eve", "side": "right"}},
             "extra": extra | {"sku-39": 5}})
+
+    def test_an_edit_after_a_lost_response_says_that_the_first_input_was_stored(self):
+        self.create("sale", {"twice": {}})
+        self.open("sale//twice", "History")
+        self.tap("#correct")
+        self.browser.type("a typo")
+        self.browser.run(LOSE_NEXT_RESPONSE)
+        for note, message in ("first", "The outcome is unknown"), ("second", "Your first input was stored"):
+            self.fill(note=note)
+            self.tap("#ask .main")
+            self.see(message, "#ask")
+        self.assertEqual(self.attributes("twice"), {"note": "first"})

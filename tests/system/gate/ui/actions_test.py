@@ -19,6 +19,8 @@ attributes:
   goods: {type: counts}
   extra: {type: counts}
   address: {type: map}
+  currency: {type: string}
+  fee: {type: integer, money: currency}
 resources: {stock: goods}
 states: {NEW: {holds: [stock]}, PAID: {holds: [stock]}, SENT: {final: true}}
 events:
@@ -257,3 +259,13 @@ class Actions(finding.FindingTest):
             self.tap("#ask .main")
             self.see(message, "#ask")
         self.assertEqual(self.attributes("twice"), {"note": "first"})
+
+    def test_a_correction_warns_if_the_currency_of_an_amount_changes(self):
+        self.create("sale", {"abroad": {"fee": 5000, "currency": "EUR"}})
+        self.open("sale//abroad", "History")
+        self.tap("#correct")
+        self.browser.type("a typo")
+        self.enter("#ask [name=fee]", "60")
+        self.amend("abroad", currency="JPY")
+        self.tap("#ask .main")
+        self.see("Your input for fee now means JPY, not EUR.", "#ask")

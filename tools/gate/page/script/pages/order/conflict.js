@@ -3,6 +3,7 @@
 import { attributeOf, describeAttribute } from '../../base/attributes.js';
 import { number } from '../../base/format.js';
 import { formatValue, isMap, ownValue } from '../../base/json.js';
+import { currencyOf } from '../../base/money.js';
 
 const CONFLICTS_MAX = 10;        // Further changes are only counted.
 const CONFLICT_LENGTH_MAX = 80;  // A longer name or value is cut.
@@ -27,6 +28,14 @@ function listPlaces(places, describe) {
   return [...places.slice(0, CONFLICTS_MAX).map(describe), ...(omitted > 0 ? [`and ${number(omitted)} more`] : [])];
 }
 
+/* Warns of each entered amount that the form now reads in another currency. */
+function currencyWarnings(old, current, entered) {
+  return Object.keys(entered).filter((name) => entered[name] !== null).map((name) => {
+    const [before, after] = [old, current].map((one) => currencyOf(attributeOf(one.outline, name), { ...one.attributes, ...entered }) ?? 'minor units');
+    return before !== after && `Your input for ${name} now means ${after}, not ${before}.`;
+  });
+}
+
 /* `old` and `current` have their `outline`. `entered` has the attributes that the user has changed in `old`. */
 export function describeConflict(old, current, entered) {
   const places = changedPlaces(old.attributes, current.attributes);
@@ -35,5 +44,5 @@ export function describeConflict(old, current, entered) {
   const replaced = places.filter((keys) => Object.hasOwn(entered, keys[0]) && changedPlaces(valueAt(old.attributes, keys), valueAt(entered, keys)).length > 0);
   return [`Nothing was corrected, because the order has changed in the meantime: ${changes.join('; ') || 'an event has left its state and values as they were'}.`,
     replaced.length > 0 && `Your input would replace the new value of ${listPlaces(replaced, placeName).join(', ')}.`,
-    'Check the form, and press the button again.'].filter(Boolean).join(' ');
+    ...currencyWarnings(old, current, entered), 'Check the form, and press the button again.'].filter(Boolean).join(' ');
 }

@@ -228,6 +228,9 @@ class Ranges(finding.FindingTest):
             self.assertEqual([one.split(" with ")[1] for one in self.texts("#results a")], offers)
             self.assertEqual(self.browser.run("location.hash"), "#call")
         self.picture("search")
+        self.create("call", {f"regular-{n}": {"phone": "0699 1234"} for n in range(120)})
+        self.find("0699 1234")
+        self.see("120 found", "#total")
 
     def test_searches_for_dates(self):
         self.open("invoice", "6 loaded")

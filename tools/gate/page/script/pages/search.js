@@ -75,7 +75,9 @@ async function findBeginnings(search, { machine, name }) {
     const page = await callGateway(`/orders?${new URLSearchParams({ machine, by: name, prefix: text, limit: PREFIX_ORDERS })}`);
     if (page.complete === false) gaps.add(INDEX_INCOMPLETE);
     const values = [...new Set(page.orders.map((one) => storedValue(one, name)))].filter((value) => value !== null && looseForm(String(value)) !== looseForm(text));
-    if (page.cursor !== null || values.length > PREFIX_VALUES) gaps.add(`More values of ${name} in “${machine}” may begin like this. Enter more characters.`);
+    // A page that the whole value has filled shows no other candidate, so it does not keep that value's list from opening.
+    const notes = page.orders.length > 0 && values.length === 0 ? search.gaps : gaps;
+    if (page.cursor !== null || values.length > PREFIX_VALUES) notes.add(`More values of ${name} in “${machine}” may begin like this. Enter more characters.`);
     return values.slice(0, PREFIX_VALUES).map((value) => ({ machine, name, value }));
   } catch (error) {
     if (![400, 403, 404].includes(error.status)) throw error;

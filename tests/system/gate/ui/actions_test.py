@@ -139,7 +139,7 @@ class Actions(finding.FindingTest):
     def test_an_erasure_assumes_no_scope_and_reports_all_that_it_did(self):
         self.ship({f"eva-{n}": {"email": "eva@example.com", "total": 4990} for n in range(12)})
         self.open("sale//eva-0?match=total=4990", "Forget person", width=390)
-        self.tap("#forget")
+        self.click("#forget")
         self.assertEqual(self.texts("#ask option"),
                          ["Select", "Only this order", "All with email eva@example.com"])
         self.assertEqual(self.texts("#ask :is(option:checked, button:disabled)"), ["Select", "Forget"])
@@ -154,7 +154,7 @@ class Actions(finding.FindingTest):
         self.see("11 other orders", "#ask")
 
         self.open("sale//eva-1", "Forget person")
-        self.tap("#forget")
+        self.click("#forget")
         self.select("#ask select", "1")
         self.see("Will be erased now in 11 ended orders", "#ask")
         self.browser.run(LOSE_NEXT_RESPONSE)
@@ -169,7 +169,7 @@ class Actions(finding.FindingTest):
     def test_an_erasure_asks_again_if_other_orders_match(self):
         self.ship({f"ann-{n}": {"email": "ann@example.com"} for n in range(2)})
         self.open("sale//ann-0", "Forget person")
-        self.tap("#forget")
+        self.click("#forget")
         self.select("#ask select", "1")
         self.see("number of orders (2)", "#ask")
         self.amend("ann-0", email="tom@example.com")
@@ -194,7 +194,7 @@ class Actions(finding.FindingTest):
         self.assertEqual(self.ctl("order", "get", "live").stderr, "")
         self.open("sale//live", "Forget person", width=390)
         self.assertNotIn("erasure", self.text("#place"))
-        self.tap("#forget")
+        self.click("#forget")
         self.select("#ask select", "0")
         self.confirm_erasure(1)
         self.see("waits for its erasure", "#place")

@@ -162,7 +162,8 @@ class Actions(finding.FindingTest):
         self.see("The outcome is unknown", "#ask")
         self.ship({"eva-later": {"email": "eva@example.com"}})
         self.tap("#ask .main")
-        self.see("Forgotten: the person of order eva-1 Erased in 11 ended orders: email.", "#ask")
+        self.see("Not completely forgotten yet: the person of order eva-1 Erased in 11 ended orders", "#ask")
+        self.see("This has not erased 1 newer order with the same value.", "#ask")
         self.assertEqual([n for n in (*range(12), "later") if "email" in self.attributes(f"eva-{n}")],
                          ["later"])
 
@@ -242,11 +243,15 @@ class Actions(finding.FindingTest):
                      "extra › sku-00 2 → 1", "and 15 more.", "would replace the new value of address › zip."):
             self.see(text, "#ask")
         self.picture("entries")
+        self.enter("#ask [name='address.zip']", "1010")  # The first value, which is now an edit.
+        self.amend("moved", note="again")
+        self.tap("#ask .main")
+        self.see("note (none) → again", "#ask")
         self.tap("#ask .main")
         self.see("“a typo”", "#line")
         self.assertEqual(self.attributes("moved"), {
-            "address": address | {"zip": "1020", "bell": {"name": "Eve", "side": "right"}},
-            "extra": extra | {"sku-39": 5}})
+            "address": address | {"zip": "1010", "bell": {"name": "Eve", "side": "right"}},
+            "extra": extra | {"sku-39": 5}, "note": "again"})
 
     def test_an_edit_after_a_lost_response_says_that_the_first_input_was_stored(self):
         self.create("sale", {"twice": {}})

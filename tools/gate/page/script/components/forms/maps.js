@@ -73,7 +73,8 @@ function mergeEntries(earlier, map, names, currency) {
   for (const one of earlier.filter(isEntryEdited)) {
     const value = ownValue(map, one.key());
     if (!one.entries) one.nodes[0].dataset.edited = ''; // The filter must not hide it.
-    merged.set(one.key(), one.entries ? { ...one, ...nestedEditor(mergeEntries(one.entries, isMap(value) ? value : {}, [...names, one.key()])) } : one);
+    merged.set(one.key(), one.entries ? { ...one, ...nestedEditor(mergeEntries(one.entries, isMap(value) ? value : {}, [...names, one.key()])) }
+      : { ...one, initial: merged.get(one.key())?.initial });
   }
   return [...merged.values()];
 }

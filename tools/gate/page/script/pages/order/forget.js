@@ -160,18 +160,28 @@ async function erasePreviewed({ latest: previewed, done, reason, mayHaveErased }
   if (mayHaveErased) done.erased = [...new Set([...previewed.erased, ...done.erased])];
 }
 
+/* A retry skips checkPreview(), so this reports the orders that have begun to match since the preview. */
+async function noteLateOrders(dialog) {
+  const current = noneForgotten();
+  await predictForgetting(forgetSelection(dialog), current);
+  const late = current.ids.filter((id) => !dialog.latest.ids.includes(id)).length;
+  if (late > 0) Object.assign(dialog.done, { hasLate: true, others: [`This has not erased ${count(late, 'newer order')} with the same value. Forget the person again.`] });
+}
+
 /* `id` is the opened order, which may no longer have the value that has selected the others. */
-function describeOutcome({ ids, waiting, erased }, id) {
+function describeOutcome({ ids, waiting, erased, hasLate }, id) {
   if (ids.length === 0) return 'Nothing was erased';
-  if (ids.length === 1) return waiting > 0 ? `Not completely forgotten yet: order ${ids[0]}` : `Only order ${ids[0]} was forgotten`;
-  const subject = ids.includes(id) ? `the person of order ${id}` : `${count(ids.length, 'order')}, but not order ${id}`;
-  return `${waiting > 0 ? 'Not completely forgotten yet' : erased.length > 0 ? 'Forgotten' : 'No attribute was erased'}: ${subject}`;
+  const subject = ids.length === 1 ? `order ${ids[0]}` : ids.includes(id) ? `the person of order ${id}` : `${count(ids.length, 'order')}, but not order ${id}`;
+  if (waiting > 0 || hasLate) return `Not completely forgotten yet: ${subject}`;
+  if (erased.length === 0) return `No attribute was erased: ${subject}`;
+  return ids.length === 1 ? `Only ${subject} was forgotten` : `Forgotten: ${subject}`;
 }
 
 async function sendForgetting(dialog) {
   const { problem, button, done } = dialog;
   try {
     await erasePreviewed(dialog);
+    if (dialog.mayHaveErased && forgetSelection(dialog).match) await noteLateOrders(dialog);
     const title = describeOutcome(done, dialog.id);
     if (isInOpenDialog(button)) showDialog(title, element('div', { className: 'whole', role: 'status' }, ...describeForgetting(done, true)), closeButtons());
     else showNotice(element('b', {}, title), ...describeForgetting(done, true));

@@ -122,7 +122,8 @@ rejects_unknown_and_missing_keys(void **state)
     static const struct refusal table[] = {
         {"unknown at the top", HEAD "^colour: red\n" STATES EVENTS,
          "unknown key `colour`: a definition can have machine, version, description, initial, "
-         "acyclic, attributes, resources, states, events, keep, forget, owners and migrate"},
+         "acyclic, attributes, resources, states, events, keep, forget, owners, migrate and "
+         "calendars"},
         {"unknown in an attribute",
          HEAD "attributes:\n  a: {type: string, ^default: x}\n" STATES EVENTS,
          "unknown key `default`: an attribute can have type"},
@@ -253,7 +254,7 @@ rejects_versions_and_durations_out_of_range(void **state)
                                             "1h30m",
                                             "1 s",
                                             "1S",
-                                            "1w",
+                                            "1y",
                                             "1sec",
                                             "-1s",
                                             "+1s",

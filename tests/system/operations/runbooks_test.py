@@ -334,6 +334,7 @@ class Runbooks(Hosts):
         # payments/lost_writes_test.py. This page has the steps for orders, payments and shipments.
         self.assertLessEqual(len((PAGES / "lost-writes.md").read_text().splitlines()), 2 * LINES)
         tests.add("lost-writes.md")
+        tests.add("payments.md")  # payments/reports_test.py
         for name in ("back-up-and-restore.md", "restore-on-new-hosts.md", "no-majority.md",
                      "repair-from-a-backup.md", "reverted-cluster.md"):  # disaster_test.py
             self.assertLessEqual(len((PAGES / name).read_text().splitlines()), LINES, name)

@@ -16,7 +16,7 @@
 
 #define RECORD_NAME "scrub"
 #define RECORD_MAGIC 0x31524353u /* "SCR1" */
-/* The pause between two passes, and a pass of 3.2 TB, fit into a week. */
+/* The pause between two passes, and a pass of 2.9 TB, fit into a week. */
 #define PAUSE_US (24 * INT64_C(3600000000))
 #define SCRUB_BYTES_PER_S QO_MIB(6u)
 

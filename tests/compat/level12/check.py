@@ -61,6 +61,8 @@ class Store(level_11.Store):
         """Runs the release's handlers and workers on its live orders, and on new ones. Except in the killed
         cluster, new orders get the definitions of this build."""
         if self.kind != "killed":
+            skipped = self.nodes.build.project / "tests/support/definitions/remittance@2.yaml"
+            ctl(self.nodes, "machine", "put", skipped, "--accept", "effect")  # Versions are consecutive.
             story.put_shop(self.nodes, "--accept", "effect")
         for phase, *prefixes in ("start", "new"), ("finish", *parts, "new"):
             self.faults += story.run_shop(self.nodes, phase, *prefixes)

@@ -24,6 +24,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -34,8 +35,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -124,11 +123,20 @@ public final class Shop {
     return showOrder(id);
   }
 
-  /** If not even a report accepts the webhook's values, stores them as ASCII text in a report. */
-  private void receive(String path, JsonObject body) {
+  /** Returns the answer to a webhook. After any refusal, the provider must retry. */
+  private Answer acknowledge(String path, JsonObject body) {
     if (body == null) {
       throw new JsonParseException("expected an object");
     }
+    try {
+      receive(path, body);
+      return new Answer(200, Map.of());
+    } catch (RefusedException e) {
+      return new Answer(503, Map.of("error", e.getMessage(), "code", e.code()));
+    }
+  }
+
+  private void receive(String path, JsonObject body) {
     try {
       // Gson would read a missing amount as 0, and "20.00" as 20.
       if (!(body.get("cents") instanceof JsonPrimitive cents && cents.isNumber())) {
@@ -139,23 +147,15 @@ public final class Shop {
         case "/refunds" -> receiveRefund(read(body, Refund.class));
         default -> receiveReversal(read(body, Reversal.class));
       }
-    } catch (JsonParseException | IllegalArgumentException | RefusedException e) {
-      String paymentId = body.get("payment_id") instanceof JsonPrimitive id ? id.getAsString() : "";
-      String eventId = UUID.randomUUID().toString();
-      String report = "invalid webhook to %s: %.1000s".formatted(path, toAscii(body.toString()));
-      try {
-        receiveReversal(new Reversal(eventId, paymentId, 1, "unknown", report));
-      } catch (IllegalArgumentException | RefusedException _) {
-        // The payment's id cannot be stored either.
-        receiveReversal(new Reversal(eventId, "unknown", 1, "unknown", report));
-      }
+    } catch (JsonParseException | IllegalArgumentException _) { // Such as a string that is no text.
+      String report = "invalid webhook to %s: %s".formatted(path, body);
+      receiveReversal(
+          new Reversal(field(body, "event_id"), field(body, "payment_id"), 1, null, report));
     }
   }
 
-  private static String toAscii(String text) {
-    return text.chars()
-        .mapToObj(unit -> unit < 128 ? Character.toString(unit) : "\\u%04x".formatted(unit))
-        .collect(Collectors.joining());
+  private static String field(JsonObject body, String name) {
+    return body.get(name) instanceof JsonPrimitive value ? value.getAsString() : null;
   }
 
   /** Parses the object's text, because Gson would truncate 19.99 in the object itself to 19. */
@@ -173,9 +173,9 @@ public final class Shop {
         recordPayment(payment);
       }
     } catch (RefusedException e) {
-      String id = UUID.randomUUID().toString();
       String report = "payment for " + payment.orderId() + ": " + e.code();
-      receiveReversal(new Reversal(id, payment.id(), payment.cents(), payment.currency(), report));
+      receiveReversal(
+          new Reversal(null, payment.id(), payment.cents(), payment.currency(), report));
     }
   }
 
@@ -209,58 +209,87 @@ public final class Shop {
   }
 
   private void receiveRefund(Refund refund) {
-    if (refund.id() == null || refund.paymentId() == null) {
+    if (refund.id() == null || refund.id().isEmpty() || refund.paymentId() == null) {
       throw new JsonParseException("expected refund_id, payment_id and cents");
     }
+    String problem = "unmatched"; // So the payment could not stop its sale.
+    try {
+      recordRefund(refund);
+      if (!quorder.get(refund.paymentId()).state().equals("REFUNDED_DEAD")
+          || findSale(refund.paymentId()).isEmpty()) {
+        return;
+      }
+    } catch (RefusedException e) {
+      problem = e.code();
+    }
+    String report = "refund " + refund.id() + ": " + problem;
+    receiveReversal(new Reversal(refund.id(), refund.paymentId(), refund.cents(), null, report));
+  }
+
+  private void recordRefund(Refund refund) {
     Map<String, Object> values = Map.of("refund_id", refund.id(), "refund_cents", refund.cents());
     try {
       WriteOptions once = new WriteOptions().requestId(refund.id());
-      try {
-        if (!quorder.send(refund.paymentId(), "record_refund", values, once).replayed()) {
-          return;
-        }
-      } catch (RequestIdReusedException e) {
-        if (!"undone".equals(e.reason())) {
-          throw e;
-        }
+      quorder.send(refund.paymentId(), "record_refund", values, once);
+    } catch (RequestIdReusedException e) {
+      if (!"undone".equals(e.reason())) {
+        throw e;
       }
-      if (!isRecorded(refund)) {
-        quorder.send(refund.paymentId(), "record_refund", values); // The first record was undone.
-      }
-    } catch (RefusedException e) {
-      String report = "refund " + refund.id() + ": " + e.code();
-      receiveReversal(
-          new Reversal(refund.id(), refund.paymentId(), refund.cents(), "unknown", report));
     }
-  }
-
-  private boolean isRecorded(Refund refund) {
     Object recorded = quorder.get(refund.paymentId()).attributes().get("refund_ids");
-    return recorded instanceof List<?> ids && ids.contains(refund.id());
+    if (!(recorded instanceof List<?> ids && ids.contains(refund.id()))) {
+      quorder.send(refund.paymentId(), "record_refund", values); // The first record was undone.
+    }
   }
 
-  /** Records a dispute, a failed refund or a failed capture, which waits for a person. */
+  /**
+   * Stores a report, which waits for a person. The provider repeats its webhook until then, so no
+   * value may cause a refusal.
+   */
   private void receiveReversal(Reversal reversal) {
-    if (Stream.of(reversal.id(), reversal.currency(), reversal.report())
-        .anyMatch(text -> text == null || text.isEmpty())) {
-      throw new JsonParseException("expected event_id, cents, currency and report");
+    long cents = Math.abs(reversal.cents());
+    String report = reversal.report();
+    if (cents <= 0) {
+      report = "invalid amount " + reversal.cents() + ": " + report;
+      cents = 1;
     }
-    String given = reversal.paymentId(); // No valid id has 200 characters.
-    String paymentId = given == null || given.isEmpty() ? "unknown" : "%.200s".formatted(given);
+    String eventId = storable(reversal.id(), UUID.randomUUID().toString());
+    String paymentId = storable(reversal.paymentId(), "unknown");
     Map<String, Object> values = new LinkedHashMap<>();
-    values.put("cents", Math.max(Math.abs(reversal.cents()), 1)); // It may be 0 or negative.
-    values.put("currency", reversal.currency());
     values.put("conflicts_with", paymentId);
-    values.put("report", reversal.report());
+    values.put("cents", cents);
+    values.put("currency", storable(reversal.currency(), "unknown"));
+    values.put("report", storable(report, "unknown"));
+    String digest = digest(eventId, values);
     findSale(paymentId).ifPresent(sale -> values.put("suspends", sale));
     try {
-      quorder.create("report-" + reversal.id(), "remittance", values);
-    } catch (AlreadyExistsException _) { // A redelivery, unless an unrelated order has the id.
-      Order known = quorder.get("report-" + reversal.id());
-      if (!known.machine().equals("remittance")
-          || !paymentId.equals(known.attributes().get("conflicts_with"))) {
-        quorder.create("report-" + UUID.randomUUID(), "remittance", values);
+      WriteOptions once = new WriteOptions().requestId(digest);
+      quorder.create("report-" + eventId, "remittance", values, once);
+    } catch (RequestIdReusedException _) {
+      // A redelivery, after its sale was suspended.
+    } catch (RefusedException _) { // The id is taken or invalid.
+      try {
+        quorder.create("report-" + digest, "remittance", values);
+      } catch (AlreadyExistsException _) {
+        // A redelivery.
       }
+    }
+  }
+
+  private static String storable(String value, String otherwise) {
+    return value == null || value.isEmpty()
+        ? otherwise
+        : "%.500s".formatted(value).replaceAll("[\\x00\\p{Cs}]", "?");
+  }
+
+  private static String digest(String eventId, Map<String, Object> values) {
+    StringBuilder text = new StringBuilder(eventId);
+    values.values().forEach(value -> text.append('\0').append(value));
+    try {
+      byte[] bytes = text.toString().getBytes(StandardCharsets.UTF_8);
+      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes), 0, 16);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e);
     }
   }
 
@@ -322,8 +351,7 @@ public final class Shop {
         if (!isSigned(data, signature)) {
           return new Answer(401, Map.of("error", "wrong signature"));
         }
-        receive(path, JSON.fromJson(body, JsonObject.class));
-        return new Answer(200, Map.of());
+        return acknowledge(path, JSON.fromJson(body, JsonObject.class));
       }
       return new Answer(404, Map.of("error", "unknown path"));
     } catch (JsonParseException | ArithmeticException e) {

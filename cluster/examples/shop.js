@@ -2,7 +2,7 @@
 // It keeps no state, so you can run several instances. Every request can be repeated, on any instance.
 // Usage: PAYMENT_SECRET=secret node cluster/examples/shop.js 8000
 
-import { createHmac, randomUUID, timingSafeEqual } from 'node:crypto';
+import { createHmac, hash, randomUUID, timingSafeEqual } from 'node:crypto';
 import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -31,14 +31,17 @@ async function placeOrder(orderId, { customer_id, goods }) {
   return showOrder(orderId);
 }
 
+/** If the client cannot encode a value, it throws a TypeError, or BadRequest with the outcome `failed`. */
+const isRefusal = (error) => error instanceof TypeError || error instanceof BadRequest || error.outcome === 'refused';
+
 /** The provider repeats its message until it gets status 200, so a refused payment becomes a report. */
 async function receivePayment(payment) {
   try {
     if (payment.cents !== 0) await recordPayment(payment); // Otherwise the provider has only checked a card.
   } catch (error) {
-    if (error.outcome !== 'refused') throw error;
-    const report = `payment for ${payment.order_id}: ${error.code}`;
-    await receiveReversal({ ...payment, event_id: randomUUID(), report });
+    if (!isRefusal(error)) throw error;
+    const report = `payment for ${payment.order_id}: ${error.code ?? 'bad_request'}`;
+    await receiveReversal({ ...payment, event_id: null, report });
   }
 }
 
@@ -63,39 +66,50 @@ async function recordPayment({ payment_id, order_id = null, cents, currency }) {
 }
 
 async function receiveRefund({ payment_id, refund_id, cents }) {
-  const values = { refund_id, refund_cents: cents };
+  let problem = 'unmatched'; // So the payment could not stop its sale.
   try {
-    try {
-      if (!(await q.send(payment_id, 'record_refund', values, { requestId: refund_id })).replayed) return;
-    } catch (error) {
-      if (!(error instanceof RequestIdReused && error.reason === 'undone')) throw error;
-    }
-    if (!(await q.get(payment_id)).attributes.refund_ids?.includes(refund_id)) {
-      await q.send(payment_id, 'record_refund', values); // The first record was undone.
-    }
+    await recordRefund(payment_id, refund_id || null, cents);
+    if ((await q.get(payment_id)).state !== 'REFUNDED_DEAD' || !await findSale(payment_id)) return;
   } catch (error) {
-    if (error.outcome !== 'refused') throw error;
-    const report = `refund ${refund_id}: ${error.code}`;
-    await receiveReversal({ payment_id, event_id: refund_id, cents, currency: 'unknown', report });
+    if (!isRefusal(error)) throw error;
+    problem = error.code ?? 'bad_request';
+  }
+  await receiveReversal({ payment_id, event_id: refund_id, cents, report: `refund ${refund_id}: ${problem}` });
+}
+
+async function recordRefund(payment_id, refund_id, refund_cents) {
+  const values = { refund_id, refund_cents };
+  await q.send(payment_id, 'record_refund', values, { requestId: refund_id }).catch((error) => {
+    if (!(error instanceof RequestIdReused && error.reason === 'undone')) throw error;
+  });
+  if (!(await q.get(payment_id)).attributes.refund_ids?.includes(refund_id)) {
+    await q.send(payment_id, 'record_refund', values); // The first record was undone.
   }
 }
 
-/** Records a dispute, a failed refund or a failed capture, which waits for a person. */
+const storable = (value) => String(value || 'unknown').slice(0, 500).toWellFormed().replaceAll('\0', '?');
+
+/**
+ * Stores a report, which waits for a person. The provider repeats its webhook until then, so no value may
+ * cause a refusal.
+ */
 async function receiveReversal({ payment_id, event_id, cents, currency, report }) {
-  if (!event_id || !report) throw new TypeError('expected event_id and report');
-  if (!Number.isInteger(cents)) throw new TypeError('expected cents');
-  const conflicts_with = String(payment_id || 'unknown').slice(0, 200); // No valid id is that long.
-  const suspends = await findSale(conflicts_with);
-  // The amount may be 0 or negative.
-  const values = { cents: Math.max(Math.abs(cents), 1), currency, conflicts_with, report };
-  if (suspends) values.suspends = suspends;
+  if (!Number.isSafeInteger(cents) || cents === 0) [cents, report] = [1, `invalid amount ${cents}: ${report}`];
+  const eventId = storable(event_id || randomUUID());
+  const values = {
+    conflicts_with: storable(payment_id), cents: Math.abs(cents), currency: storable(currency), report: storable(report),
+  };
+  const digest = hash('sha256', [eventId, ...Object.values(values)].join('\0')).slice(0, 32);
+  const sale = await findSale(values.conflicts_with);
+  if (sale) values.suspends = sale;
   try {
-    await q.create(`report-${event_id}`, 'remittance', values);
+    await q.create(`report-${eventId}`, 'remittance', values, { requestId: digest });
   } catch (error) {
-    if (!(error instanceof AlreadyExists)) throw error;
-    const { machine, attributes } = await q.get(`report-${event_id}`);
-    const isRedelivery = machine === 'remittance' && attributes.conflicts_with === conflicts_with;
-    if (!isRedelivery) await q.create(`report-${randomUUID()}`, 'remittance', values);
+    if (error instanceof RequestIdReused) return; // A redelivery, after its sale was suspended.
+    if (error.outcome !== 'refused') throw error; // Otherwise the id is taken or invalid.
+    await q.create(`report-${digest}`, 'remittance', values).catch((again) => {
+      if (!(again instanceof AlreadyExists)) throw again;
+    });
   }
 }
 
@@ -112,22 +126,14 @@ async function findSale(payment_id) {
 
 const WEBHOOKS = new Map([['/payments', receivePayment], ['/refunds', receiveRefund], ['/reversals', receiveReversal]]);
 
-/** If the client cannot encode a value, it throws BadRequest with the outcome `failed`. */
-const isInvalid = (error) => error instanceof TypeError || error instanceof BadRequest || error.outcome === 'refused';
-const toAscii = (text) => text.replace(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
-
-/** If not even a report accepts the webhook's values, stores them as ASCII text in a report. */
+/** Returns the answer to a webhook. After any refusal, the provider must retry. */
 async function receive(path, body) {
   try {
     await WEBHOOKS.get(path)(body);
+    return [200, {}];
   } catch (error) {
-    if (!isInvalid(error)) throw error;
-    const report = `invalid webhook to ${path}: ${toAscii(JSON.stringify(body)).slice(0, 1000)}`;
-    const fallback = { event_id: randomUUID(), cents: 1, currency: 'unknown', report };
-    await receiveReversal({ ...fallback, payment_id: body?.payment_id }).catch((again) => {
-      if (!isInvalid(again)) throw again;
-      return receiveReversal(fallback); // The payment's id cannot be stored either.
-    });
+    if (error.outcome !== 'refused') throw error;
+    return [503, { error: error.message, code: error.code }];
   }
 }
 
@@ -178,8 +184,7 @@ async function respond(request) {
     if (method === 'PUT' && orderId) return [200, await placeOrder(orderId, JSON.parse(data.toString()))];
     if (method === 'POST' && WEBHOOKS.has(url)) {
       if (!hasSignature(data, headers['x-signature'])) return [401, { error: 'wrong signature' }];
-      await receive(url, JSON.parse(data.toString()));
-      return [200, {}];
+      return await receive(url, JSON.parse(data.toString()));
     }
     return [404, { error: 'unknown path' }];
   } catch (error) {

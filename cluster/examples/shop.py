@@ -11,6 +11,7 @@ import hashlib
 import hmac
 import json
 import os
+import re
 import signal
 import sys
 import threading
@@ -41,69 +42,71 @@ def place_order(order_id, body):
 
 
 def receive_payment(body):
-    """The provider repeats its message until it gets status 200, so a refused payment becomes a report."""
-    try:
-        if body["cents"] != 0 or body["cents"] is False:  # With 0, the provider has only checked a card.
-            record_payment(body)
-    except Refused as error:
-        receive_reversal(dict(body, event_id=uuid.uuid4(),
-                              report=f"payment for {body.get('order_id')}: {error.code}"))
-    return {}
-
-
-def record_payment(body):
     """Records a payment under the provider's id. A repeat has no effect, unless it contradicts the order
     with that id: then a person must decide."""
-    payment_id = body["payment_id"]
-    values = {"sale": body.get("order_id"), "cents": body["cents"], "currency": body["currency"]}
-    with contextlib.suppress(AlreadyExists, RequestIdReused):
-        if not q.create(payment_id, "remittance", values, request_id="webhook").replayed:
-            apply(payment_id)
-            return
-    known = q.get(payment_id)
-    if (known.machine != "remittance" or known.state == "VOID" or known.attributes["cents"] != body["cents"]
-            or known.attributes["currency"].upper() != str(body["currency"]).upper()):
-        q.create(f"conflict-{uuid.uuid4()}", "remittance", values, conflicts_with=payment_id, report="payment")
+    payment_id, cents, currency = body.get("payment_id"), body.get("cents"), body.get("currency")
+    if cents == 0 and cents is not False:  # The provider has only checked a card.
+        return
+    values = {"sale": body.get("order_id"), "cents": cents, "currency": currency}
+    try:
+        with contextlib.suppress(AlreadyExists, RequestIdReused):
+            if not q.create(payment_id, "remittance", values, request_id="webhook").replayed:
+                apply(payment_id)
+                return
+        known = q.get(payment_id)
+        if (known.machine != "remittance" or known.state == "VOID" or known.attributes["cents"] != cents
+                or known.attributes["currency"].upper() != str(currency).upper()):
+            q.create(f"conflict-{uuid.uuid4()}", "remittance", values, conflicts_with=payment_id,
+                     report="payment")
+    except Refused as error:
+        receive_reversal(dict(body, event_id=None, report=f"payment for {values['sale']}: {error.code}"))
 
 
 def receive_refund(body):
-    payment_id, refund_id = body["payment_id"], body["refund_id"]
-    if not refund_id:
-        raise ValueError("expected refund_id")
-    values = {"refund_id": refund_id, "refund_cents": body["cents"]}
+    payment_id, refund_id = body.get("payment_id"), body.get("refund_id") or None
     try:
-        try:
-            if not q.send(payment_id, "record_refund", values, request_id=refund_id).replayed:
-                return {}
-        except RequestIdReused as error:
-            if error.details.get("reason") != "undone":
-                raise
-        if refund_id not in q.get(payment_id).attributes.get("refund_ids", []):
-            q.send(payment_id, "record_refund", values)  # The first record was undone.
+        record_refund(payment_id, refund_id, body.get("cents"))
+        if q.get(payment_id).state != "REFUNDED_DEAD" or not find_sale(payment_id):
+            return
+        problem = "unmatched"  # So the payment could not stop its sale.
     except Refused as error:
-        receive_reversal(dict(body, event_id=refund_id, currency="unknown",
-                              report=f"refund {refund_id}: {error.code}"))
-    return {}
+        problem = error.code
+    receive_reversal(dict(body, event_id=refund_id, currency=None, report=f"refund {refund_id}: {problem}"))
+
+
+def record_refund(payment_id, refund_id, cents):
+    values = {"refund_id": refund_id, "refund_cents": cents}
+    try:
+        q.send(payment_id, "record_refund", values, request_id=refund_id)
+    except RequestIdReused as error:
+        if error.details.get("reason") != "undone":
+            raise
+    if refund_id not in q.get(payment_id).attributes.get("refund_ids", []):
+        q.send(payment_id, "record_refund", values)  # The first record was undone.
 
 
 def receive_reversal(body):
-    """Records a dispute, a failed refund or a failed capture, which waits for a person."""
-    if not all(body[key] for key in ("event_id", "report")):
-        raise ValueError("expected event_id and report")
-    cents = max(abs(body["cents"]), 1)  # The amount may be 0 or negative.
-    payment_id = str(body.get("payment_id") or "unknown")[:200]  # No valid id is that long.
-    values = {"cents": cents, "currency": body["currency"], "conflicts_with": payment_id,
-              "report": body["report"]}
-    if sale := find_sale(payment_id):
+    """Stores a report, which waits for a person. The provider repeats its webhook until then, so no value
+    may cause a refusal."""
+    cents, report = body.get("cents"), body.get("report")
+    if type(cents) is not int or not 0 < abs(cents) < 2**53:
+        cents, report = 1, f"invalid amount {cents}: {report}"
+    event_id = storable(body.get("event_id") or uuid.uuid4())
+    values = {"conflicts_with": storable(body.get("payment_id")), "cents": abs(cents),
+              "currency": storable(body.get("currency")), "report": storable(report)}
+    digest = hashlib.sha256("\0".join([event_id, *map(str, values.values())]).encode()).hexdigest()[:32]
+    if sale := find_sale(values["conflicts_with"]):
         values["suspends"] = sale
-    report_id = f"report-{body['event_id']}"
     try:
-        q.create(report_id, "remittance", values)
-    except AlreadyExists:  # A redelivery, unless an unrelated order has the id.
-        known = q.get(report_id)
-        if known.machine != "remittance" or known.attributes.get("conflicts_with") != payment_id:
-            q.create(f"report-{uuid.uuid4()}", "remittance", values)
-    return {}
+        with contextlib.suppress(RequestIdReused):  # A redelivery, after its sale was suspended.
+            q.create(f"report-{event_id}", "remittance", values, request_id=digest)
+    except Refused:  # The id is taken or invalid.
+        with contextlib.suppress(AlreadyExists):
+            q.create(f"report-{digest}", "remittance", values)
+
+
+def storable(value):
+    return re.sub("[\0\ud800-\udfff]", "?", str(value or "unknown")[:500])
 
 
 def find_sale(payment_id):
@@ -119,15 +122,12 @@ WEBHOOKS = {"payments": receive_payment, "refunds": receive_refund, "reversals":
 
 
 def receive(kind, body):
-    """If not even a report accepts the webhook's values, stores them as ASCII text in a report."""
-    with contextlib.suppress(KeyError, TypeError, ValueError, Refused):
-        return WEBHOOKS[kind](body)
-    fallback = {"event_id": uuid.uuid4(), "cents": 1, "currency": "unknown",
-                "report": f"invalid webhook to /{kind}: {json.dumps(body):.1000}"}
+    """Returns the answer to a webhook. After any refusal, the provider must retry."""
     try:
-        return receive_reversal(dict(fallback, payment_id=body.get("payment_id")))
-    except Refused:  # The payment's id cannot be stored either.
-        return receive_reversal(fallback)
+        WEBHOOKS[kind](body)
+    except Refused as error:
+        return 503, {"error": str(error), "code": error.code}
+    return 200, {}
 
 
 def has_report(payment_id):
@@ -164,7 +164,7 @@ def respond(method, path, data, signature):
                 return 200, place_order(order_id, json.loads(data))
             case "POST", [kind] if kind in WEBHOOKS:
                 if hmac.compare_digest(signature, hmac.new(SECRET, data, hashlib.sha256).hexdigest()):
-                    return 200, receive(kind, dict(json.loads(data)))
+                    return receive(kind, dict(json.loads(data)))
                 return 401, {"error": "wrong signature"}
         return 404, {"error": "unknown path"}
     except (KeyError, TypeError, ValueError) as error:

@@ -86,7 +86,7 @@ class Backends:
         """Sends a webhook to one backend, and returns the attributes of the reports that it has stored."""
         with self.cluster.client(self.rng) as client:
             def reports():
-                found = client.call("order.list", machine="remittance", state="CONFLICT_DEAD", limit=100)
+                found = client.call("order.list", machine="remittance", state="CONFLICT_DEAD", limit=1000)
                 return {one["id"]: one["attributes"] for one in found["orders"]}
 
             known = reports()
@@ -95,50 +95,58 @@ class Backends:
 
 
 class OtherMachines(Backends):
-    """Without the state DEAD, the search for a sale is refused. This `remittance` has no `suspends`."""
+    """Without the state DEAD, the search for a sale is refused."""
 
-    machines = [*(definition(MACHINES / f"{name}.yaml") for name in ("notice", "refund")),
-                definition(MACHINES / "purchase.yaml").replace("DEAD", "STUCK"),
-                harness.definition("remittance@2").read_text()]
+    machines = [*(definition(MACHINES / f"{name}.yaml") for name in ("notice", "refund", "remittance")),
+                definition(MACHINES / "purchase.yaml").replace("DEAD", "STUCK")]
 
     def test_a_report_is_stored_once(self):
-        for port in self.ports:
-            dispute = {"payment_id": "p-1", "event_id": f"e-{port}", "cents": 450, "currency": "EUR",
+        """Any backend recognizes a redelivery. A sale has the first id, and the last one is too long."""
+        with self.cluster.client(self.rng) as client:
+            client.call("resource.put", kind="stock", name="tea", capacity=1)
+            client.call("order.create", id="report-sale", machine="purchase",
+                        attributes={"customer_id": "c", "goods": {"tea": 1}, "total_cents": 450})
+        for event, payment, cents in itertools.product(("sale", "e-1", "x" * 125), ("p-1", "pé"), (450, 1)):
+            dispute = {"payment_id": payment, "event_id": event, "cents": cents, "currency": "EUR",
                        "report": "dispute"}
-            (report,) = self.new_reports(port, "/reversals", dispute)
-            self.assertEqual(report["report"], "dispute")
-            self.assertEqual(self.new_reports(port, "/reversals", dispute), [])
+            next(self.turns)
+            stored = [self.new_reports(next(self.turns), "/reversals", dispute) for _ in self.ports * 2]
+            self.assertEqual(sum(stored, []), [{"conflicts_with": payment, "cents": cents, "currency": "EUR",
+                                                "report": "dispute"}])
 
-    def test_a_report_whose_id_is_taken_is_stored(self):
-        """A sale has the id, or a report about another payment."""
-        for port in self.ports:
-            dispute = {"cents": 450, "currency": "EUR", "report": "dispute"}
-            with self.cluster.client(self.rng) as client:
-                client.call("resource.put", kind="stock", name="tea", capacity=100)
-                client.call("order.create", id=f"report-sale-{port}", machine="purchase",
-                            attributes={"customer_id": "c", "goods": {"tea": 1}, "total_cents": 450})
-            for event, payment in ("sale", "p-1"), ("shared", "p-2"), ("shared", "p-3"):
-                (report,) = self.new_reports(port, "/reversals",
-                                             dict(dispute, event_id=f"{event}-{port}", payment_id=payment))
-                self.assertEqual((report["conflicts_with"], report["report"]), (payment, "dispute"))
+    def test_a_string_that_cannot_be_stored_is_replaced(self):
+        for port, path in itertools.product(self.ports, ("/payments", "/refunds", "/reversals")):
+            def reports(number, port=port, path=path, **change):
+                name = f"{port}{path}-{number}"
+                return self.new_reports(port, path, {
+                    "payment_id": "p-1", "order_id": "o-1", "refund_id": f"r-{name}", "event_id": f"e-{name}",
+                    "cents": -1, "currency": "EUR", "report": "dispute"} | change)
 
-    def test_a_string_that_cannot_be_stored_is_escaped(self):
+            self.assertEqual([one["conflicts_with"] for one in reports(0, payment_id="é\0")], ["é?"])
+            for number, (key, bad) in enumerate(itertools.product(
+                    ("payment_id", "report", "order_id", "refund_id", "event_id", "currency"),
+                    ("\ud800", "\0", "😀" * 9000)), 1):
+                stored = reports(number, **{key: f"{port}{path}-{number}{bad}"})
+                self.assertEqual(len(stored), 1, (port, path, key, bad[0]))
+
+
+class OldRemittance(Backends):
+    """It refuses a report that names a sale."""
+
+    machines = [*(definition(MACHINES / f"{name}.yaml") for name in ("notice", "refund", "purchase")),
+                harness.definition("remittance@2").read_text()]
+
+    def test_a_refused_report_is_not_acknowledged(self):
+        with self.cluster.client(self.rng) as client:
+            client.call("resource.put", kind="stock", name="tea", capacity=1)
+            client.call("order.create", id="o-1", machine="purchase",
+                        attributes={"customer_id": "c", "goods": {"tea": 1}, "total_cents": 450})
+            client.call("order.amend", id="o-1", state="DEAD", attributes={"payment_id": "p-1"},
+                        reason="imported")
         for port in self.ports:
-            valid = {"payment_id": "p-1", "order_id": "o-1", "refund_id": f"r-{port}",
-                     "event_id": f"e-{port}", "cents": 1, "currency": "EUR", "report": "dispute"}
-            for path in "/payments", "/refunds", "/reversals":
-                (report,) = self.new_reports(port, path, dict(valid, payment_id="é\0"))
-                self.assertEqual(report["conflicts_with"], "unknown")
-                self.assertRegex(report["report"], r"^invalid webhook[ -~]*u00e9[ -~]*$")
-            (report,) = self.new_reports(port, "/reversals", dict(valid, report="a\0"))
-            self.assertEqual(report["conflicts_with"], "p-1")
-            # Go replaces a lone surrogate, so only the amount makes it reject these payments.
-            for number, (path, change) in enumerate(itertools.product(
-                    ("/payments", "/refunds", "/reversals"),
-                    ({"payment_id": "a\ud800"}, {"payment_id": "a" + "😀" * 300},
-                     {"report": "a\ud800", "order_id": "a\ud800", "refund_id": "a\ud800"}))):
-                body = dict(valid, event_id=f"e-{port}-{number}", refund_id=f"r-{port}-{number}", cents=-1)
-                self.assertEqual(len(self.new_reports(port, path, body | change)), 1, (path, change))
+            status, _ = self.ask(port, "POST", "/reversals", {
+                "payment_id": "p-1", "event_id": "e-1", "cents": 450, "currency": "EUR", "report": "dispute"})
+            self.assertEqual(status, 503)
 
 
 class Shop(Backends):
@@ -245,7 +253,7 @@ class Shop(Backends):
             self.assertEqual(client.call("order.get", id="o-old")["state"], "SUSPENDED")
 
     def check_invalid_values(self, port):
-        valid = {"payment_id": "p-bad", "refund_id": "r-bad", "event_id": "e-bad", "cents": 1,
+        valid = {"payment_id": f"p-bad-{port}", "refund_id": "r-bad", "event_id": "e-bad", "cents": 1,
                  "currency": "EUR", "report": "dispute"}
         webhooks = [("/payments", {"payment_id": "p-bad", "currency": "EUR"}),
                     *(("/payments", dict(valid, cents=cents))
@@ -258,9 +266,9 @@ class Shop(Backends):
                         {"event_id": f"e-{port}", "currency": 978}))]
         for path, body in webhooks:
             (report,) = self.new_reports(port, path, body)
-            self.assertEqual(report["conflicts_with"], body["payment_id"][:200])
-        (report,) = self.new_reports(port, "/reversals", dict(valid, cents="19.99"))
-        self.assertRegex(report["report"], r"^invalid webhook.*19\.99")
+            self.assertEqual(report["conflicts_with"], body["payment_id"][:500])
+        (report,) = self.new_reports(port, "/reversals", dict(valid, cents="29.99"))
+        self.assertRegex(report["report"], r"^invalid .*29\.99")
 
     def check_empty_refund_id(self, port):
         for cents in 100, 200:
@@ -269,7 +277,7 @@ class Shop(Backends):
             self.assertEqual(report["conflicts_with"], "p-file")
 
     def check_search_for_the_sale(self, port):
-        """A report suspends the first of two sales."""
+        """A dispute suspends the first of two sales, and a full refund of the unmatched payment the other."""
         dispute = {"payment_id": f"p-{port}", "cents": 450, "currency": "EUR", "report": "dispute"}
         sales = [f"o-{port}-{number}" for number in range(2)]
         with self.cluster.client(self.rng) as client:
@@ -281,6 +289,10 @@ class Shop(Backends):
                             reason="imported")
         (report,) = self.new_reports(port, "/reversals", dict(dispute, event_id=f"first-{port}"))
         self.assertEqual(report["suspends"], sales[0])
+        self.pay(sales[1], f"p-{port}", cents=450)
+        refund = {"payment_id": f"p-{port}", "refund_id": f"full-{port}", "cents": 450}
+        (report,) = self.new_reports(port, "/refunds", refund)
+        self.assertEqual((report["suspends"], report["report"]), (sales[1], f"refund full-{port}: unmatched"))
 
     def counts(self, machine):
         with self.cluster.client(self.rng) as client:
@@ -369,6 +381,20 @@ class OtherMachinesInGo(OtherMachines, players.Go):
 
 
 class OtherMachinesInJava(OtherMachines, players.Java):
+    def setUp(self):
+        self.backends = [jvm.java("Shop")]
+        super().setUp()
+
+
+class OldRemittanceInNodeAndPython(OldRemittance, players.Node):
+    backends = NodeAndPython.backends
+
+
+class OldRemittanceInGo(OldRemittance, players.Go):
+    backends = Go.backends
+
+
+class OldRemittanceInJava(OldRemittance, players.Java):
     def setUp(self):
         self.backends = [jvm.java("Shop")]
         super().setUp()

@@ -274,17 +274,19 @@ class Reports(shop.Shop):
         payment = self.missed("decimal")
         self.handlers.on_reversal(self.q, payment.id, "decimal", "19.99", "EUR", "dispute")
         (report,) = self.reports(payment).values()
-        self.assertRegex(report.attributes["report"], r"^invalid webhook.*dispute.*19\.99")
+        self.assertRegex(report.attributes["report"], r"^invalid amount 19\.99: dispute$")
         self.assertEqual(self.q.get(payment.sale).state, "SUSPENDED")
 
     def check_report_whose_id_is_taken(self):
-        """A sale has the id, or a report about another payment."""
+        """A sale has the id, or a report about another payment, or one with another amount or text."""
         self.buy("report-sale")
-        for number, event in enumerate(("sale", "shared", "shared")):
+        for number, event in enumerate(("sale", "shared", "shared", "x" * 125)):
             payment = self.paid(f"taken-{number}")
-            self.handlers.on_reversal(self.q, payment.id, event, 1999, "EUR", "dispute")
-            self.assertEqual([one.attributes["report"] for one in self.reports(payment).values()],
-                             ["dispute"])
+            reports = [(1999, "dispute"), (500, "dispute"), (500, "second dispute")]
+            for cents, text in reports * 2:
+                self.handlers.on_reversal(self.q, payment.id, event, cents, "EUR", text)
+            self.assertCountEqual([(one.attributes["cents"], one.attributes["report"])
+                                   for one in self.reports(payment).values()], reports)
             self.assertEqual(self.q.get(payment.sale).state, "SUSPENDED")
 
     def check_empty_refund_id(self):
@@ -298,10 +300,10 @@ class Reports(shop.Shop):
 
     def check_strings_that_cannot_be_stored(self):
         handlers = self.handlers
-        for bad in "é\0", "é\ud800":
-            for named, handler, *values in (("unknown", handlers.on_payment, bad, "s", 1, "EUR"),
-                                            ("unknown", handlers.on_refund, bad, "escaped", 1),
-                                            ("unknown", handlers.on_reversal, bad, "escaped", 1, "EUR", "x"),
+        for bad, stored in ("é\0", "é?"), ("ü\ud800", "ü?"), ("😀" * 20_000, "😀" * 500):
+            for named, handler, *values in ((stored, handlers.on_payment, bad, "s", 1, "EUR"),
+                                            (stored, handlers.on_refund, bad, "escaped", 1),
+                                            (stored, handlers.on_reversal, bad, bad, 1, bad, bad),
                                             ("odd", handlers.on_payment, "odd", bad, 1, "EUR"),
                                             ("odd", handlers.on_refund, "odd", bad, 1),
                                             ("odd", handlers.on_reversal, "odd", "escaped", 1, "EUR", bad)):
@@ -309,7 +311,7 @@ class Reports(shop.Shop):
                 handler(self.q, *values)
                 (report,) = (one for key, one in self.orders("remittance").items() if key not in known)
                 self.assertEqual(report.attributes["conflicts_with"], named)
-                self.assertIn(ascii(bad)[1:-1], report.attributes["report"])
+                self.assertIn(stored[:100], named + report.attributes["report"])
 
     def check_token_that_cannot_read_sales(self):
         payment = self.paid("unread")
@@ -337,13 +339,28 @@ class Reports(shop.Shop):
         self.expect(missed, "DEAD", "SUSPENDED", 0)
 
     def check_full_refund_of_a_missed_payment(self):
+        """The first refund is partial. A second payment's refund leaves the sale alone."""
         payment = self.missed("missed-refund")
-        self.deliver(payment)
-        self.deliver_refund(self.books.refund(payment.id, 1999))
-        self.expect(payment, "REFUNDED_DEAD", "PAID", 1999)
-        self.amend(payment.sale, "SUSPENDED")
+        second = self.books.charge(payment.sale)
+        for one, cents in (second, 1999), (payment, 999):
+            self.deliver(one)
+            self.deliver_refund(self.books.refund(one.id, cents))
+        self.expect(payment, "DEAD", "PAID", 999)
+        refund = self.books.refund(payment.id, 1000)
+        for _ in range(2):
+            self.deliver_refund(refund)
+        self.expect(payment, "REFUNDED_DEAD", "SUSPENDED", 1999)
+        self.q.send(*self.reports(payment), "void")
         self.q.send(payment.sale, "cancel")
         self.expect(payment, "REFUNDED", "CANCELLED", 1999)
+
+    def check_crash_after_recording_a_full_refund(self):
+        payment = self.missed("missed-crash")
+        self.deliver(payment)
+        refund = self.books.refund(payment.id, 1999)
+        self.q.send(payment.id, "record_refund", refund_id=refund[1], refund_cents=1999, request_id=refund[1])
+        self.deliver_refund(refund)
+        self.expect(payment, "REFUNDED_DEAD", "SUSPENDED", 1999)
 
     def check_money_that_the_shop_keeps(self):
         """Staff cancel a refund on purpose, or the money arrives after a failed capture."""
@@ -442,6 +459,7 @@ class Reports(shop.Shop):
         self.check_token_that_cannot_read_sales()
         self.check_report_with_a_wrong_id()
         self.check_full_refund_of_a_missed_payment()
+        self.check_crash_after_recording_a_full_refund()
         self.check_money_that_the_shop_keeps()
         self.check_report_whose_id_is_taken()
         self.check_empty_refund_id()

@@ -9,6 +9,8 @@ import json
 
 import yaml
 
+import quorder
+
 import harness
 from system.operations.hosts import blocks_of
 from system.payments import released, shop
@@ -87,8 +89,10 @@ class WithoutSuspends(OldShop):
         self.deliver(payment)
         self.handlers.on_reversal(self.q, "no-sale", "early", 1, "EUR", "dispute")
         self.assertEqual(self.q.get("report-early").machine_version, 2)
+        dispute = self.books.dispute(payment)
+        self.assertRaises(quorder.Refused, self.deliver_report, dispute)  # So the provider retries.
         self.root("machine", "put", harness.ROOT / "cluster/definitions/shop/remittance.yaml")
-        self.deliver_report(self.books.dispute(payment))
+        self.deliver_report(dispute)
         self.expect(payment, "APPLIED", "SUSPENDED", 0)
 
 

@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/hmac"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -16,12 +17,11 @@ import (
 	"fmt"
 	"io"
 	"log"
-	"math/rand/v2"
+	"math"
 	"net/http"
 	"os"
 	"os/signal"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -87,7 +87,6 @@ type report struct {
 }
 
 // webhook passes signed reports to receive. The provider repeats each until it gets status 200.
-// If not even a report accepts the webhook's values, it stores them as ASCII text in a report.
 func (s shop) webhook(receive func(context.Context, report) error) http.HandlerFunc {
 	return serve(func(r *http.Request, body []byte) (any, error) {
 		mac := hmac.New(sha256.New, s.secret)
@@ -98,22 +97,22 @@ func (s shop) webhook(receive func(context.Context, report) error) http.HandlerF
 		if !json.Valid(body) {
 			return nil, fmt.Errorf("%w: it is not JSON", errInvalid)
 		}
-		message := report{Cents: -1} // A missing or null amount is invalid, and not a card check.
-		err := errInvalid
-		if json.Unmarshal(body, &message) == nil {
-			err = receive(r.Context(), message)
+		const missing = math.MinInt64 // Not 0, which is a card check.
+		message := report{Cents: missing}
+		if json.Unmarshal(body, &message) != nil || message.Cents == missing { // It sets the other fields.
+			message.Cents, message.Report = 1, fmt.Sprintf("invalid webhook to %s: %s", r.URL.Path, body)
+			return acknowledge(s.receiveReversal(r.Context(), message))
 		}
-		if errors.Is(err, errInvalid) || errors.Is(err, quorder.ErrRefused) {
-			message.EventID, message.Cents, message.Currency = fmt.Sprintf("%x", rand.Uint64()), 1, "unknown"
-			message.Report = fmt.Sprintf("invalid webhook to %s: %.1000s", r.URL.Path, strconv.QuoteToASCII(string(body)))
-			err = s.receiveReversal(r.Context(), message)
-			if errors.Is(err, quorder.ErrRefused) { // The payment's id cannot be stored either.
-				message.PaymentID = "unknown"
-				err = s.receiveReversal(r.Context(), message)
-			}
-		}
-		return struct{}{}, err
+		return acknowledge(receive(r.Context(), message))
 	})
+}
+
+// acknowledge hides the type of a refusal, so that the status is 503.
+func acknowledge(err error) (any, error) {
+	if err != nil {
+		return nil, errors.New(err.Error())
+	}
+	return struct{}{}, nil
 }
 
 // receivePayment records a payment, or a report if the payment is refused.
@@ -121,16 +120,12 @@ func (s shop) receivePayment(ctx context.Context, r report) error {
 	if r.Cents == 0 {
 		return nil // The provider has only checked a card.
 	}
-	if r.PaymentID == "" || r.Currency == "" || r.Cents < 0 {
-		return fmt.Errorf("%w: it needs payment_id, cents and currency", errInvalid)
-	}
 	err := s.recordPayment(ctx, r)
 	e, ok := errors.AsType[*quorder.Error](err)
 	if !ok || e.Outcome != quorder.ErrRefused {
 		return err
 	}
-	r.EventID = fmt.Sprintf("%x", rand.Uint64())
-	r.Report = fmt.Sprintf("payment for %s: %s", r.OrderID, string(e.Code))
+	r.EventID, r.Report = "", fmt.Sprintf("payment for %s: %s", r.OrderID, string(e.Code))
 	return s.receiveReversal(ctx, r)
 }
 
@@ -156,74 +151,92 @@ func (s shop) recordPayment(ctx context.Context, r report) error {
 	if known.Machine != "remittance" || known.State == "VOID" ||
 		known.Attributes["cents"] != r.Cents || !strings.EqualFold(currency, r.Currency) {
 		values["conflicts_with"], values["report"] = r.PaymentID, "payment"
-		_, err = s.q.Create(ctx, fmt.Sprintf("conflict-%x", rand.Uint64()), "remittance", values)
+		_, err = s.q.Create(ctx, "conflict-"+rand.Text(), "remittance", values)
 	}
 	return err
 }
 
 func (s shop) receiveRefund(ctx context.Context, r report) error {
-	if r.PaymentID == "" || r.RefundID == "" {
-		return fmt.Errorf("%w: it needs payment_id and refund_id", errInvalid)
-	}
-	err := s.recordRefund(ctx, r)
-	e, ok := errors.AsType[*quorder.Error](err)
-	if !ok || e.Outcome != quorder.ErrRefused {
+	problem := "unmatched" // So the payment could not stop its sale.
+	state, err := s.recordRefund(ctx, r)
+	if e, ok := errors.AsType[*quorder.Error](err); ok && e.Outcome == quorder.ErrRefused {
+		problem = string(e.Code)
+	} else if state != "REFUNDED_DEAD" {
+		return err
+	} else if sale, err := s.findSale(ctx, r.PaymentID); sale == "" {
 		return err
 	}
-	r.EventID, r.Currency = r.RefundID, "unknown"
-	r.Report = fmt.Sprintf("refund %s: %s", r.RefundID, string(e.Code))
+	r.EventID, r.Currency, r.Report = r.RefundID, "", fmt.Sprintf("refund %s: %s", r.RefundID, problem)
 	return s.receiveReversal(ctx, r)
 }
 
-func (s shop) recordRefund(ctx context.Context, r report) error {
-	values := quorder.Attributes{"refund_id": r.RefundID, "refund_cents": r.Cents}
-	receipt, err := s.q.Send(ctx, r.PaymentID, "record_refund", values, quorder.WithRequestID(r.RefundID))
-	refusal, _ := errors.AsType[*quorder.Error](err)
-	isUndone := refusal != nil && refusal.Reason == "undone"
-	if !isUndone && (err != nil || !receipt.Replayed) {
-		return err
+// recordRefund returns the payment's state.
+func (s shop) recordRefund(ctx context.Context, r report) (string, error) {
+	values := quorder.Attributes{"refund_cents": r.Cents}
+	if r.RefundID != "" {
+		values["refund_id"] = r.RefundID
+	}
+	_, err := s.q.Send(ctx, r.PaymentID, "record_refund", values, quorder.WithRequestID(r.RefundID))
+	if refusal, ok := errors.AsType[*quorder.Error](err); err != nil && (!ok || refusal.Reason != "undone") {
+		return "", err
 	}
 	payment, err := s.q.Get(ctx, r.PaymentID)
 	if err != nil {
-		return err
+		return "", err
 	}
-	if ids, _ := payment.Attributes["refund_ids"].([]any); !slices.Contains(ids, any(r.RefundID)) {
-		_, err = s.q.Send(ctx, r.PaymentID, "record_refund", values) // The first record was undone.
+	if ids, _ := payment.Attributes["refund_ids"].([]any); slices.Contains(ids, any(r.RefundID)) {
+		return payment.State, nil
 	}
-	return err
+	receipt, err := s.q.Send(ctx, r.PaymentID, "record_refund", values) // The first record was undone.
+	if err != nil {
+		return "", err
+	}
+	return receipt.To, nil
 }
 
-// receiveReversal records a dispute, a failed refund or a failed capture, which waits for a person.
+// receiveReversal stores a report, which waits for a person. The provider repeats its webhook until
+// then, so no value may cause a refusal.
 func (s shop) receiveReversal(ctx context.Context, r report) error {
-	if r.EventID == "" || r.Currency == "" || r.Report == "" {
-		return fmt.Errorf("%w: it needs event_id, currency and report", errInvalid)
+	if r.Cents == 0 {
+		r.Cents, r.Report = 1, "invalid amount 0: "+r.Report
 	}
-	cents := max(r.Cents, -r.Cents, 1) // The amount may be 0 or negative.
-
-	paymentID := fmt.Sprintf("%.200s", cmp.Or(r.PaymentID, "unknown")) // No valid id is that long.
-	values := quorder.Attributes{"cents": cents, "currency": r.Currency, "conflicts_with": paymentID, "report": r.Report}
+	eventID, paymentID := storable(cmp.Or(r.EventID, rand.Text())), storable(r.PaymentID)
+	cents, currency, text := max(r.Cents, -r.Cents), storable(r.Currency), storable(r.Report)
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%d\x00%s\x00%s", eventID, paymentID, cents, currency, text))
+	digest := hex.EncodeToString(sum[:16])
+	values := quorder.Attributes{"conflicts_with": paymentID, "cents": cents, "currency": currency, "report": text}
 	sale, err := s.findSale(ctx, paymentID)
-	if err != nil && !errors.Is(err, quorder.ErrRefused) { // For example, the token may not read sales.
+	if err != nil {
 		return err
 	}
 	if sale != "" {
 		values["suspends"] = sale
 	}
-	_, err = s.q.Create(ctx, "report-"+r.EventID, "remittance", values)
-	if !errors.Is(err, quorder.ErrAlreadyExists) {
-		return err
+	_, err = s.q.Create(ctx, "report-"+eventID, "remittance", values, quorder.WithRequestID(digest))
+	if errors.Is(err, quorder.ErrRequestIDReused) {
+		return nil // A redelivery, after its sale was suspended.
 	}
-	known, err := s.q.Get(ctx, "report-"+r.EventID) // A redelivery, unless an unrelated order has the id.
-	if err == nil && (known.Machine != "remittance" || known.Attributes["conflicts_with"] != paymentID) {
-		_, err = s.q.Create(ctx, fmt.Sprintf("report-%x", rand.Uint64()), "remittance", values)
+	if errors.Is(err, quorder.ErrRefused) { // The id is taken or invalid.
+		_, err = s.q.Create(ctx, "report-"+digest, "remittance", values)
+	}
+	if errors.Is(err, quorder.ErrAlreadyExists) {
+		return nil
 	}
 	return err
+}
+
+func storable(value string) string {
+	cut := fmt.Sprintf("%.500s", cmp.Or(value, "unknown"))
+	return strings.ReplaceAll(strings.ToValidUTF8(cut, "?"), "\x00", "?")
 }
 
 // findSale returns the id of the unshipped sale that has this payment, even if the payment was missed.
 func (s shop) findSale(ctx context.Context, paymentID string) (string, error) {
 	match := quorder.WithMatch(quorder.Attributes{"payment_id": paymentID})
 	for sale, err := range s.q.Orders(ctx, "purchase", quorder.WithStates("PAID", "PACKING", "DEAD"), match) {
+		if errors.Is(err, quorder.ErrRefused) {
+			break // For example, the token may not read sales.
+		}
 		if err != nil {
 			return "", err
 		}

@@ -9,6 +9,7 @@ import json
 import shutil
 
 import harness
+from system.storage import closed
 
 HOUR = 3600 * 10**6
 REFORM = datetime.datetime.now(datetime.UTC).date() + datetime.timedelta(days=200)
@@ -183,3 +184,45 @@ class Tools(Zones):
             for command in "check", "plan":
                 warning = f"slot.yaml:5:35: warning: the holidays of `town` end on {last}"
                 self.assertEqual(warning in self.run_ctl("machine", command, path).stderr, warns)
+
+
+class Limit(Zones):
+    nodes, laws = 1, ("2001a",)
+
+    def test_the_size_of_the_rules_is_limited(self):
+        """Each zone lists two changes a year for five centuries."""
+        law = self.file("Rule R 1971 2470 - Mar lastSun 2:00 1:00 -\n"
+                        "Rule R 1971 2470 - Oct lastSun 3:00 0 -\n"
+                        + "".join(f"Zone Busy/Z{n} 1:00 R +01/+02\n" for n in range(64)), "busy.zi")
+        harness.output(["/usr/sbin/zic", "-d", self.zones(1), law])
+
+        def put(count):
+            calendars = "".join(f"  c{n}: {{zone: Busy/Z{n}}}\n" for n in range(count))
+            self.call("machine.put", source=MACHINE.replace("  town:", calendars + "  town:"))
+
+        self.assertIn("the rules of the zones are too large", self.refused(209, put, 64)["why"])
+        put(24)
+        self.assertGreater(len(self.call("machine.get", machine="slot")["zones"]), 256 * 1024)
+
+
+class Production(closed.Restoring):
+    machines = (MACHINE.replace("Test/Town", "Asia/Tokyo") + "keep: 1s\n",)
+
+    def test_the_rules_outlive_retention_and_serve_a_limited_token(self):
+        self.call("access.put", name="slot", may=["read", "write"], machines=["slot"],
+                  tokens=[closed.digest("slot")])
+        self.call("access.set", enabled=True)
+        call = self.connect("slot").call
+        zones = call("machine.get", machine="slot")["zones"]
+        self.assertRegex(zones, "^Asia/Tokyo ")
+
+        call("order.create", id="old", machine="slot", attributes={"starts_at": MIDNIGHT})
+        call("order.transition", id="old", event="end")
+        harness.eventually(lambda: call("order.get_many", ids=["old"])["orders"] == [None], what="removal")
+        self.call("keep.clean", timeout_ms=60_000)
+        self.cluster.kill(1)
+        self.start()
+        call = self.connect("slot").call
+        call("order.create", id="new", machine="slot", attributes={"starts_at": MIDNIGHT})
+        self.assertEqual(call("order.get", id="new")["attributes"]["cutoff_at"], MIDNIGHT + 11 * HOUR)
+        self.assertEqual(call("machine.get", machine="slot")["zones"], zones)

@@ -20,8 +20,7 @@ class ManySellers(harness.Test):
     make_cluster, nodes = harness.TemporaryNode, 1
 
     def setUp(self):
-        steps = page.steps_of(RECIPE.read_text())
-        self.files = {step.name: step.text for step in steps if isinstance(step, page.File)}
+        self.files = page.files_of(RECIPE)
         _, self.variables = reader.prepare(self.cluster)
         self.q = self.enterContext(quorder.Client(self.cluster.address(1), timeout=harness.HANG))
         for name in "basket.yaml", "part.yaml", "part-refund.yaml":

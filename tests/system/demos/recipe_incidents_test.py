@@ -29,8 +29,7 @@ class Incident(harness.Test):
 
     def install(self, recipe):
         """Uploads the definitions of a page, and returns the content of its files."""
-        steps = page.steps_of((ROOT / "docs/recipes" / recipe).read_text())
-        files = {step.name: step.text for step in steps if isinstance(step, page.File)}
+        files = page.files_of(ROOT / "docs/recipes" / recipe)
         for name, text in files.items():
             (self.folder / name).write_text(text)
         self.ctl("machine", "put", *self.folder.glob("*.yaml"))

@@ -15,8 +15,8 @@ NOTES = (harness.ROOT / "docs/changelog.md").read_text()
 
 
 def definitions(recipe):
-    steps = page.steps_of((harness.ROOT / "docs/recipes" / recipe).read_text())
-    return {step.name.removesuffix(".yaml"): step.text for step in steps if isinstance(step, page.File)}
+    files = page.files_of(harness.ROOT / "docs/recipes" / recipe)
+    return {name.removesuffix(".yaml"): text for name, text in files.items()}
 
 
 SPLIT, AHEAD = definitions("split-shipments.md"), definitions("last-item.md")

@@ -16,8 +16,7 @@ from harness import ROOT, eventually
 from harness.simulated_clock import Clock
 from system.manual import page
 
-FILES = {step.name: step.text for step in page.steps_of((ROOT / "docs/recipes/subscriptions.md").read_text())
-         if isinstance(step, page.File)}
+FILES = page.files_of(ROOT / "docs/recipes/subscriptions.md")
 HERE = pathlib.Path(__file__).parent
 ZONE = zoneinfo.ZoneInfo("Europe/Berlin")
 EPOCH = datetime.datetime(1970, 1, 1, tzinfo=datetime.UTC)

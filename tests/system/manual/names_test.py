@@ -81,7 +81,8 @@ def metrics():
 @functools.cache
 def other_names():
     code = read("src/client/python/**/*.py", "include/*.h", "cluster/definitions/**/*.yaml",
-                "cluster/examples/demos/**/*.py", "cluster/nginx.conf", "tests/run", ".ci/run")
+                "cluster/examples/demos/**/*.py", "cluster/examples/recipes/*/*", "cluster/nginx.conf",
+                "tests/run", ".ci/run")
     handlers = re.findall(r"^def (\w+)", read("docs/recipes/*.md"), re.M)
     return strings_in("src", "tools") | set(re.findall(r"\w+", code)) | set(handlers)
 

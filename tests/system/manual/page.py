@@ -1,6 +1,7 @@
 """Reads the files, commands and expected output of a page of the manual. README.md has the conventions."""
 
 import dataclasses
+import pathlib
 import re
 
 BLOCK = re.compile(r"^( *)```(\w*)\n(.*?)^\1```$", re.M | re.S)
@@ -57,6 +58,13 @@ def steps_of(page: str) -> list[File | Command]:
             # CSV and JSON have no comments, so the name is not part of such a file.
             steps.append(File(name.group(1), block[name.end():] if language in ("csv", "json") else block))
     return steps
+
+
+def files_of(path: pathlib.Path) -> dict[str, str]:
+    """Returns the files that a recipe shows, and those in its folder."""
+    folder = path.parents[2] / "cluster/examples/recipes" / path.stem
+    return ({file.name: file.read_text() for file in sorted(folder.glob("*"))}
+            | {step.name: step.text for step in steps_of(path.read_text()) if isinstance(step, File)})
 
 
 def normalized(lines: list[str]) -> list[str]:

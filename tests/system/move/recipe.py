@@ -25,9 +25,8 @@ class Recipe:
                            QUORDER_ENDPOINTS=",".join(cluster.addresses()),
                            PATH=f"{relay.PROGRAM.resolve().parent}:{server.programs}:{environment['PATH']}")
         steps = page.steps_of(PAGE.read_text())
-        for step in page.steps_of(EXPORT_PAGE.read_text()) + steps:
-            if isinstance(step, page.File):
-                (self.folder / step.name).write_text(step.text)
+        for name, text in (page.files_of(EXPORT_PAGE) | page.files_of(PAGE)).items():
+            (self.folder / name).write_text(text)
         self.commands = collections.deque(step for step in steps if isinstance(step, page.Command))
         self.shell = harness.Process(["bash"], cwd=self.folder, env=environment, stdin=subprocess.PIPE,
                                      stdout=subprocess.PIPE, text=True, start_new_session=True)

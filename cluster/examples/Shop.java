@@ -215,7 +215,7 @@ public final class Shop {
     String problem = "unmatched"; // So the payment could not stop its sale.
     try {
       recordRefund(refund);
-      if (!quorder.get(refund.paymentId()).state().equals("REFUNDED_DEAD")
+      if (!quorder.get(refund.paymentId()).state().startsWith("REFUNDED")
           || findSale(refund.paymentId()).isEmpty()) {
         return;
       }

@@ -69,7 +69,7 @@ async function receiveRefund({ payment_id, refund_id, cents }) {
   let problem = 'unmatched'; // So the payment could not stop its sale.
   try {
     await recordRefund(payment_id, refund_id || null, cents);
-    if ((await q.get(payment_id)).state !== 'REFUNDED_DEAD' || !await findSale(payment_id)) return;
+    if (!(await q.get(payment_id)).state.startsWith('REFUNDED') || !await findSale(payment_id)) return;
   } catch (error) {
     if (!isRefusal(error)) throw error;
     problem = error.code ?? 'bad_request';

@@ -66,7 +66,7 @@ def receive_refund(body):
     payment_id, refund_id = body.get("payment_id"), body.get("refund_id") or None
     try:
         record_refund(payment_id, refund_id, body.get("cents"))
-        if q.get(payment_id).state != "REFUNDED_DEAD" or not find_sale(payment_id):
+        if not q.get(payment_id).state.startswith("REFUNDED") or not find_sale(payment_id):
             return
         problem = "unmatched"  # So the payment could not stop its sale.
     except Refused as error:

@@ -91,6 +91,8 @@ class Reports(shop.Shop):
         self.expect(payment, "REFUNDED", "CANCELLED", 1999)
 
     def check_failed_capture(self):
+        """Adyen's cancellation has the same row in the runbook."""
+        self.assertIn("successful `CANCELLATION`", shop.providers_of("`on_reversal`")["Adyen"])
         payment = self.paid("capture")
         self.deliver_twice(self.books.fail_capture(payment))
         self.settle_reports(payment)
@@ -354,6 +356,19 @@ class Reports(shop.Shop):
         self.q.send(payment.sale, "cancel")
         self.expect(payment, "REFUNDED", "CANCELLED", 1999)
 
+    def check_unmatched_payment_that_staff_refund(self):
+        """They overlook its sale, or follow the runbook, which stops the sale before the webhook."""
+        for is_booked in False, True:
+            payment = self.missed(f"owed-{is_booked}")
+            self.deliver(payment)
+            if is_booked:
+                self.q.send(payment.id, "dismiss_as_booked", sale=payment.sale)
+            self.q.send(payment.id, "refund")
+            self.expect(payment, "REFUNDING", "SUSPENDED" if is_booked else "PAID", 1999)
+            self.deliver_refund(self.books.refunds[-1])
+            self.expect(payment, "REFUNDED", "SUSPENDED", 1999)
+            self.assertEqual(len(self.reports(payment)), not is_booked)
+
     def check_crash_after_recording_a_full_refund(self):
         payment = self.missed("missed-crash")
         self.deliver(payment)
@@ -459,6 +474,7 @@ class Reports(shop.Shop):
         self.check_token_that_cannot_read_sales()
         self.check_report_with_a_wrong_id()
         self.check_full_refund_of_a_missed_payment()
+        self.check_unmatched_payment_that_staff_refund()
         self.check_crash_after_recording_a_full_refund()
         self.check_money_that_the_shop_keeps()
         self.check_report_whose_id_is_taken()

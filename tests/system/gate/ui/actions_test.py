@@ -259,7 +259,7 @@ class Actions(finding.FindingTest):
         self.tap("#correct")
         self.browser.type("a typo")
         self.browser.run(LOSE_NEXT_RESPONSE)
-        for note, message in ("first", "The outcome is unknown"), ("second", "Your first input was stored"):
+        for note, message in ("first", "The outcome is unknown"), ("second", "An earlier input was stored"):
             self.fill(note=note)
             self.tap("#ask .main")
             self.see(message, "#ask")

@@ -161,7 +161,7 @@ func (s shop) receiveRefund(ctx context.Context, r report) error {
 	state, err := s.recordRefund(ctx, r)
 	if e, ok := errors.AsType[*quorder.Error](err); ok && e.Outcome == quorder.ErrRefused {
 		problem = string(e.Code)
-	} else if state != "REFUNDED_DEAD" {
+	} else if !strings.HasPrefix(state, "REFUNDED") {
 		return err
 	} else if sale, err := s.findSale(ctx, r.PaymentID); sale == "" {
 		return err

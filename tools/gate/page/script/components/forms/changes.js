@@ -11,7 +11,7 @@ import { InputError, TYPES, controlName } from './inputs.js';
  * not name the expected type, and has money in minor units. */
 export function describeProblem({ body = {}, message }, attributes) {
   // Only this dialog has used its request id. A `reason` means that the first request was undone.
-  if (body.code === 'request_id_reused' && !body.reason) return 'Your first input was stored, but your later edits were not. Close this form, and check the result.';
+  if (body.code === 'request_id_reused' && !body.reason) return 'An earlier input was stored, but your later edits were not. Close this form, and check the result.';
   const { type, money } = (!body.order && attributes.find(({ name }) => name === body.attribute)) || {};
   if (body.why === 'type' && TYPES[type]) return `\`${body.attribute}\` must be ${TYPES[type]}.`;
   return money && ['min', 'max'].includes(body.why) ? `${body.attribute} ${WHY[body.why]}.` : message;

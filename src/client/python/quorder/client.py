@@ -21,7 +21,7 @@ from .records import (Consumer, Counts, Erasure, Event, FailedEvent, Machine, Or
                       Resource, ResourceChange, Retention, Status)
 from .security import Security
 from .sockets import Settings, host_and_port
-from .values import is_plain, plain
+from .values import plain
 from .wire import Request
 from .work import QueueSettings, QueueWorker
 
@@ -194,8 +194,7 @@ class AsyncClient:
         kind, repeat = METHODS.get(method, UNKNOWN)
         is_write = kind == "write" and not params.get("dry_run")
         ids = add_request_ids(repeat, params) if is_write else ()
-        if not is_plain(params):
-            params = plain(params)
+        params = plain(params)
         wait = params["wait_ms"] / 1000 if "wait_ms" in params else 0.0
         to = to or (ANY if kind == "local" or params.get("consistency") == "local" else LEADER)
         deadline = clock.now() + wait + (self._timeout if timeout is None else timeout)

@@ -83,10 +83,11 @@ METHODS = {
 UNKNOWN = ("write", "unknown")
 
 _SUBSCRIPTIONS = ("feed.subscribe", "feed.credit", "feed.unsubscribe")
+_ID_BYTES = 16  # The random bytes of a request id.
 
 
 def new_request_id() -> str:
-    return os.urandom(16).hex()
+    return os.urandom(_ID_BYTES).hex()
 
 
 def check_call(method: str, params: Mapping[str, Any]) -> None:
@@ -104,8 +105,11 @@ def add_request_ids(repeat: str, params: dict[str, Any]) -> list[str]:
     """Adds the missing request ids of a write to `params`. Returns the ids by which the cluster recognises a
     repeat."""
     if repeat == "batch_request" and not params.get("atomic"):
-        params["operations"] = [{**one, "request_id": new_request_id()} if one.get("request_id") is None
-                                else one for one in params.get("operations", ())]
+        operations = list(params.get("operations", ()))
+        # One system call generates the ids of all operations.
+        ids = os.urandom(_ID_BYTES * len(operations)).hex(" ", _ID_BYTES).split()
+        params["operations"] = [{**one, "request_id": new} if one.get("request_id") is None else one
+                                for one, new in zip(operations, ids)]
         return [one["request_id"] for one in params["operations"]]
     if repeat in ("order_request", "batch_request", "consumer_request") and "request_id" not in params:
         params["request_id"] = new_request_id()

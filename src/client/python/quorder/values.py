@@ -61,26 +61,26 @@ def _number(value: Any, path: Path) -> Any:
     raise _rejection(path, f"cannot have the type {type(value).__name__}; {remedy}")
 
 
-def is_plain(values: dict[Any, Any], depth: int = 0) -> bool:
-    """A quick test for the usual parameters. If it returns True, plain() would return an equal map."""
+def _map(values: Mapping[Any, Any], path: Path) -> dict[str, Any]:
+    """Checks the usual keys and values inline, because a call for each would dominate a large batch."""
     # pylint: disable=unidiomatic-typecheck
+    copy = {}
+    is_shallow = len(path) < DEPTH_MAX
     for key, one in values.items():
+        name = key if type(key) is str and key.isascii() else _key(key, path)
         kind = type(one)
         if kind is str:
             is_valid = one.isascii()
-        elif kind is int:
-            is_valid = -2**63 <= one < 2**63
-        elif kind is dict:
-            is_valid = depth < DEPTH_MAX - 1 and is_plain(one, depth + 1)
         else:
-            is_valid = kind is bool or one is None
-        if not (is_valid and type(key) is str and key.isascii()):
-            return False
-    return True
+            is_valid = is_shallow and (-2**63 <= one < 2**64 if kind is int else kind is bool)
+        copy[name] = one if is_valid else plain(one, path + (key,))
+    return copy
 
 
 def plain(value: Any, path: Path = ()) -> Any:
     """Returns a copy of `value` that MessagePack can encode. Raises BadRequest with the name of the field."""
+    if value.__class__ is dict and len(path) <= DEPTH_MAX:
+        return _map(value, path)
     if value is None or (value.__class__ is str and value.isascii()):
         return value
     if isinstance(value, (str, bytes, bytearray, memoryview)):
@@ -88,7 +88,7 @@ def plain(value: Any, path: Path = ()) -> Any:
     if len(path) > DEPTH_MAX:
         raise _rejection(path[:2], "is nested too deeply, or contains itself")
     if isinstance(value, (list, tuple)):
-        return [plain(one, (*path, index)) for index, one in enumerate(value)]
+        return [plain(one, path + (index,)) for index, one in enumerate(value)]
     if isinstance(value, (int, float)) or not isinstance(value, Mapping):
         return _number(value, path)
-    return {_key(key, path): plain(one, (*path, key)) for key, one in value.items()}
+    return _map(value, path)

@@ -174,6 +174,62 @@ class Library(harness.Test):
         self.assertRaisesRegex(quorder.BadRequest, "`match.size` .* itself", self.q.count, "box",
                                match={"size": circle})
 
+    def test_values_of_maps_are_checked_like_those_of_lists(self):
+        deep = 1
+        for _ in range(31):
+            deep = {"a": deep}
+        for value, message in ((2**64, "notes` needs more"), (-2**63 - 1, "notes` needs more"),
+                               ("\ud800", "notes` is not valid Unicode"), (float("inf"), "notes` is inf"),
+                               ({"\ud800": 1}, "notes` is not valid Unicode"), (deep, "notes` is nested")):
+            with self.subTest(value=ascii(value)), self.assertRaisesRegex(quorder.BadRequest, message):
+                self.q.create("v-4", "box", notes=value)
+
+    def test_the_events_of_a_lease_do_not_wait_for_the_event_loop(self):
+        self.add_consumer("direct", events=3)
+        is_blocked, is_done, blocks = threading.Event(), threading.Event(), []
+
+        async def block_loop(_):
+            is_blocked.set()
+            return is_done.wait(HANG_S)
+
+        def handle(event):
+            if event.version == 1:
+                blocks.append(self.q.submit(block_loop))
+                is_blocked.wait(HANG_S)
+            elif event.version == 3:
+                is_done.set()
+
+        self.q.consume("direct", handle, wait=0)
+        self.assertTrue(blocks[0].result(HANG_S))
+
+    def test_an_interrupt_reports_finished_events_and_releases_the_others(self):
+        self.add_consumer("interrupted", events=5)
+        delivered = []
+
+        def handle(event):
+            delivered.append((event.version, event.attempt))
+            if len(delivered) == 3:
+                raise KeyboardInterrupt
+
+        self.assertRaises(KeyboardInterrupt, self.q.consume, "interrupted", handle, wait=0)
+        self.q.consume("interrupted", handle, wait=0)
+        self.assertEqual(delivered, [(version, 1) for version in (1, 2, 3, 3, 4, 5)])
+
+    def test_a_failure_holds_back_the_later_events_of_its_order(self):
+        self.add_consumer("stopping", events=4)
+        versions = []
+
+        def handle(event):
+            versions.append(event.version)
+            if event.version == 2:
+                raise StopIteration
+
+        with self.assertLogs("quorder"):
+            self.q.consume("stopping", handle, wait=0)
+        self.assertEqual(set(versions), {1, 2})
+        [failed] = self.q.failed_events("stopping")
+        self.assertEqual(failed.error, "RuntimeError: the handler raised StopIteration")
+
     def test_operations_of_a_handler_are_not_lost(self):
         self.add_consumer("results", events=4)
         shared = {"op": "create", "machine": "box"}

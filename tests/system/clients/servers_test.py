@@ -64,6 +64,33 @@ while len(seen) < 6:
     seen.add(events.get().seq)
 q.close()
 """
+WITHIN_A_LEASE = """
+import gevent, gevent.event, os
+from service import q, work
+
+q.put_consumer("lease")
+work("leased")
+began, resume, seen = gevent.event.Event(), gevent.event.Event(), []
+
+def handle(event):
+    if event.id == "leased":
+        seen.append(event.version)
+        gevent.spawn(seen.append, "other")
+        began.set()
+        resume.wait()
+
+consuming = gevent.spawn(q.consume, "lease", handle, wait=0)
+began.wait()
+child = os.fork()
+resume.set()
+if child == 0:
+    work("forked")
+    os._exit(0 if seen == [1, "other"] else 1)
+consuming.get()
+assert os.waitpid(child, 0)[1] == 0, "the child has handled events of its parent's lease"
+assert seen == [1, "other", 2, "other", 3, "other"], seen
+q.close()
+"""
 
 
 def kill_with_workers(process):
@@ -114,6 +141,9 @@ class Servers(harness.Test):
 
     def test_greenlets_consume_time_out_and_fork(self):
         self.assertEqual(self.start("-c", PATCH + GREENLETS).wait(HANG), 0)
+
+    def test_greenlets_run_and_fork_between_the_events_of_a_lease(self):
+        self.assertEqual(self.start("-c", PATCH + WITHIN_A_LEASE).wait(HANG), 0)
 
     def test_celery(self):
         def is_done():

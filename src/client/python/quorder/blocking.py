@@ -13,7 +13,7 @@ from typing import (Any, Callable, Concatenate, Coroutine, Dict, Generic, Iterat
 from .client import DEFAULT_ENDPOINTS, AsyncClient, Attributes, Endpoints, Match
 from .core import Fence
 from .errors import Closed
-from .handoff import Handoff, Submitted
+from .handoff import BlockingWorker, Submitted
 from .job import AsyncJob
 from .pages import Pages
 from .poller import Poller, Waiter
@@ -260,20 +260,9 @@ class Client:
         thread, one event at a time."""
         if inspect.iscoroutinefunction(handler):  # It would never run, but its events would count as done.
             raise TypeError("the handler is an async function; use AsyncClient.consume()")
-        session = self._direct.session()
-        handoff = Handoff(handler, session.awaited)
-        consuming = self.client.consume(name, handoff.handle, wait=wait, limit=limit, actor=actor,
-                                        max_concurrency=1)
-        future = session.start(handoff.consume(consuming))
-        try:
-            handoff.run()
-            future.result()
-        except BaseException:
-            if future.cancel():  # The program was interrupted. Cancelling releases the unhandled events.
-                handoff.drain()
-            raise
-        if handoff.fatal is not None:
-            raise handoff.fatal
+        BlockingWorker(self._direct.session(), partial(self.client._call, is_limited=False), name, handler,
+                       wait=wait, limit=limit, actor=actor,
+                       is_closed=lambda: self.client._is_closed).consume()
 
     create = _blocking(AsyncClient.create)
     send = _blocking(AsyncClient.send)

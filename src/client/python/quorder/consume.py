@@ -56,8 +56,10 @@ def is_cancellation(error: BaseException) -> bool:
     return isinstance(error, asyncio.CancelledError) and (task is None or task.cancelling() > 0)
 
 
-def _operations_of(result: Any) -> Any:
+def operations_of(result: Any) -> Any:
     """Returns a copy of the operations in a handler's result. Ignores other results, such as a receipt."""
+    if result is None:
+        return []
     if inspect.iscoroutine(result) or inspect.isgenerator(result) or inspect.isasyncgen(result):
         raise TypeError(f"the handler returned a {type(result).__name__}, which has not run; "
                         "return None or a list of operations")
@@ -259,17 +261,23 @@ class Worker:
     async def handle_in_turn(self, schedule: Schedule) -> None:
         while not self.is_closed() and (step := schedule.begin()):
             try:
-                step.operations = _operations_of(await self.handler(step.event))
+                step.operations = operations_of(await self.handler(step.event))
             except BaseException as error:  # pylint: disable=broad-exception-caught
-                if not isinstance(error, Exception):
-                    if is_shutdown(error) or is_cancellation(error) or self.is_closed():
-                        raise
-                    self.fatal = error
-                    schedule.end = 0.0  # Earlier events must finish, or the failure cannot be reported.
-                _log.warning("%s: event %d of order %s failed", self.name, step.event.seq, step.event.id,
-                             exc_info=True)
-                step.error = describe_error(error)
+                if is_cancellation(error) or not self.record_failure(schedule, step, error):
+                    raise
             schedule.finish(step)
+
+    def record_failure(self, schedule: Schedule, step: Step, error: BaseException) -> bool:
+        """Fails the event of `step`. Returns False instead if `error` only interrupted the handler."""
+        if not isinstance(error, Exception):
+            if is_shutdown(error) or self.is_closed():
+                return False
+            self.fatal = error
+            schedule.end = 0.0  # Earlier events must finish, or the failure cannot be reported.
+        _log.warning("%s: event %d of order %s failed", self.name, step.event.seq, step.event.id,
+                     exc_info=error)
+        step.error = describe_error(error)
+        return True
 
     async def renew(self, lease: str) -> None:
         """Renews a lease until the task is cancelled or the lease is lost."""

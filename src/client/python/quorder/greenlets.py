@@ -19,6 +19,12 @@ def is_patched() -> bool:
     return bool(monkey and monkey.is_module_patched("threading"))
 
 
+def let_others_run() -> None:
+    """Greenlets are not preempted, so a long computation must call this, or the event loop stalls."""
+    if is_patched():
+        sys.modules["gevent"].sleep(0)
+
+
 def poll_class() -> Any:
     """Returns select.poll, or None. It may switch greenlets only if the locks of `threading` do so too."""
     monkey = sys.modules.get("gevent.monkey")

@@ -3,13 +3,17 @@
 import asyncio
 import contextlib
 import queue
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial
 from typing import Any
 
-from .consume import is_shutdown
+from . import greenlets
+from .client import complete_future
+from .consume import Schedule, Worker, operations_of
+from .pages import Ask
 from .records import Event
+from .session import Session
 
 
 class Submitted[T](Future[T]):
@@ -39,65 +43,67 @@ class Submitted[T](Future[T]):
         super().add_done_callback(partial(self._run_callback, fn))
 
 
-class Handoff:
+class BlockingWorker(Worker):
     """Runs the handler of Client.consume() on the thread that called it, so that the handler may block and
-    use the client. Meanwhile the event loop renews this worker's lease on the events, so that no other worker
-    gets them."""
+    use the client. Meanwhile the event loop renews the lease. The thread gets a whole lease at a time,
+    because switching threads costs more than the rest of an event's processing."""
 
-    def __init__(self, handler: Callable[[Event], Any], awaited: set[asyncio.Future[Any]]) -> None:
-        self._handler = handler
-        self._awaited = awaited
-        # Each item is an event and the future for its result. None means that consume() has ended.
-        self._events: queue.SimpleQueue[tuple[Event, asyncio.Future[Any]] | None] = queue.SimpleQueue()
-        self.fatal: BaseException | None = None  # The handler's last error that is no Exception.
+    def __init__(self, session: Session, ask: Ask, name: str, handler: Callable[[Event], Any],
+                 **options: Any) -> None:
+        super().__init__(ask, name, handler, max_concurrency=1, **options)
+        self._session = session
+        # Each item is a lease's events, and the future that handle() awaits. None means that run() has ended.
+        self._leases: queue.SimpleQueue[tuple[Schedule, asyncio.Future[None]] | None] = queue.SimpleQueue()
 
-    async def handle(self, event: Event) -> Any:
-        """Called on the event loop: passes an event to run(), and waits for the result of the handler."""
-        future = asyncio.get_running_loop().create_future()
-        self._awaited.add(future)
-        future.add_done_callback(self._awaited.discard)
-        self._events.put((event, future))
-        return await future
+    # -- The event loop calls the following methods ------------------------------------------------
 
-    async def consume(self, consuming: Coroutine[Any, Any, None]) -> None:
-        """Awaits `consuming`, and then makes run() return."""
+    async def run(self) -> None:
         try:
-            await consuming
+            await super().run()
         except BaseException as error:  # pylint: disable=broad-exception-caught
             if self.fatal is None or isinstance(error, Exception):
-                raise  # Otherwise Client.consume() raises it; here, SystemExit would end the event loop.
+                raise  # Otherwise consume() raises it; here, SystemExit would end the event loop.
         finally:
-            self._events.put(None)
+            self._leases.put(None)
 
-    def run(self) -> None:
-        """Calls the handler for each event that handle() passes in, until consume() has ended."""
-        for event, future in iter(self._events.get, None):
-            result = None
-            error: BaseException | None = None
+    async def handle(self, schedule: Schedule) -> None:
+        handled = asyncio.get_running_loop().create_future()
+        self._session.awaited.add(handled)
+        handled.add_done_callback(self._session.awaited.discard)
+        self._leases.put((schedule, handled))
+        await handled
+
+    # -- The caller's thread calls the following methods -------------------------------------------
+
+    def consume(self) -> None:
+        """Starts run() on the event loop, and handles its leases until it has ended."""
+        running = self._session.start(self.run())
+        try:
+            for schedule, handled in iter(self._leases.get, None):
+                self._handle_here(schedule, handled)
+                with contextlib.suppress(RuntimeError):  # The client and its event loop have been closed.
+                    handled.get_loop().call_soon_threadsafe(complete_future, handled, None, None)
+            running.result()
+        except BaseException:
+            if running.cancel():  # The program was interrupted. Cancelling releases the unhandled events.
+                while self._leases.get():
+                    pass
+            raise
+        if self.fatal is not None:
+            raise self.fatal
+
+    def _has_lost_lease(self, handled: asyncio.Future[None]) -> bool:
+        """In a forked child, the lease still belongs to the parent, which handles the remaining events."""
+        return handled.cancelled() or self.is_closed() or self._session.poller.is_inherited
+
+    def _handle_here(self, schedule: Schedule, handled: asyncio.Future[None]) -> None:
+        while not self._has_lost_lease(handled) and (step := schedule.begin()):
             try:
-                result = self._handler(event)
-            except Exception as raised:  # pylint: disable=broad-exception-caught
-                error = raised
-            except BaseException as raised:  # pylint: disable=broad-exception-caught
-                if is_shutdown(raised):
+                step.operations = operations_of(self.handler(step.event))
+            except StopIteration:  # Python also converts this error of an async handler.
+                self.record_failure(schedule, step, RuntimeError("the handler raised StopIteration"))
+            except BaseException as error:  # pylint: disable=broad-exception-caught
+                if not self.record_failure(schedule, step, error):
                     raise
-                error = self.fatal = raised
-            with contextlib.suppress(RuntimeError):  # The client and its event loop have been closed.
-                future.get_loop().call_soon_threadsafe(self._complete, future, result, error)
-            del event, future, error  # Avoids a reference cycle: the error's traceback refers to this frame.
-
-    @staticmethod
-    def _complete(future: asyncio.Future[Any], result: Any, error: BaseException | None) -> None:
-        if future.done():
-            return  # Cancelled.
-        if isinstance(error, StopIteration):  # A future does not accept this exception.
-            error = RuntimeError("the handler raised StopIteration")
-        if error is not None:
-            future.set_exception(error)
-        else:
-            future.set_result(result)
-
-    def drain(self) -> None:
-        """Waits for the end of consume() after it was cancelled."""
-        while self._events.get():
-            pass
+            schedule.finish(step)
+            greenlets.let_others_run()

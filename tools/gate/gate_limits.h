@@ -53,6 +53,8 @@
 /* A client's part of a TLS handshake, and later its input until the next data. GnuTLS would buffer
  * a handshake message of up to 16 MiB. The largest record must fit. */
 #define GATE_TLS_INPUT_BYTES_MAX QO_KIB(32u)
+/* A client can resume a TLS session for this long after its full handshake. */
+#define GATE_TLS_TICKET_S 3600
 /* A connection is closed after this time without a byte in either direction. Proxies keep an idle
  * connection for a minute. The gateway waits longer, because otherwise a proxy might send a request
  * while the gateway closes the connection. */

@@ -51,7 +51,7 @@ channel_close(struct channel *channel)
 {
     if (channel->tls != NULL) {
         (void)gnutls_bye(channel->tls, GNUTLS_SHUT_WR);
-        gnutls_deinit(channel->tls);
+        https_free_session(channel->tls);
     }
     if (channel->fd >= 0) {
         /* If input is unread, close() sends a reset, which the end of the output must precede. */

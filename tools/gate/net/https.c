@@ -4,10 +4,12 @@
 #include <errno.h>
 #include <gnutls/abstract.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <sys/socket.h>
 
 #include "common/assert.h"
+#include "common/bytes.h"
 #include "common/clock.h"
 #include "gate_limits.h"
 #include "tls/issue.h"
@@ -20,49 +22,99 @@ static struct tls_watch watch;
 static gnutls_certificate_credentials_t credentials;
 static gnutls_priority_t priorities;
 
-/* Each handshake parses its own copy of `current`, so a certificate can be replaced at any time. */
-static pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER;
-static struct tls_pair current;
-static int64_t chain_expiry_s;
-
-/* A certificate in the form of GnuTLS. */
-struct parsed {
-    gnutls_pcert_st *chain;
+/* A parsed certificate, shared by `current` and the sessions that began while it was current. */
+struct certificate {
+    _Atomic unsigned references;
+    gnutls_pcert_st chain[GATE_CHAIN_MAX];
     unsigned count;
     gnutls_privkey_t key;
+    gnutls_datum_t ticket_key; /* Encrypts session tickets, so they end with the certificate. */
+    int64_t expiry_s;
 };
 
+/* The user pointer of a session. */
+struct session_state {
+    struct certificate *certificate;
+    int fd;
+    size_t pulled; /* Bytes since https_note_progress(). */
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct certificate *current; /* Guarded by `lock`. */
+
+/* -- The certificate ------------------------------------------------------------------------- */
+
+/* NULL is ignored. */
 static void
-free_parsed(struct parsed *parsed)
+release_certificate(struct certificate *certificate)
 {
-    for (unsigned i = 0; i < parsed->count; i++) {
-        gnutls_pcert_deinit(&parsed->chain[i]);
+    if (certificate == NULL || atomic_fetch_sub(&certificate->references, 1) > 1) {
+        return;
     }
-    gnutls_free(parsed->chain);
-    gnutls_privkey_deinit(parsed->key);
+    for (unsigned i = 0; i < certificate->count; i++) {
+        gnutls_pcert_deinit(&certificate->chain[i]);
+    }
+    gnutls_privkey_deinit(certificate->key);
+    gnutls_memset(certificate->ticket_key.data, 0, certificate->ticket_key.size);
+    gnutls_free(certificate->ticket_key.data);
+    mem_free(certificate);
 }
 
-/* Returns 0, or a negative error of GnuTLS. After an error, there is nothing to free. */
-static int
-parse_pair(const struct tls_pair *pair, struct parsed *out)
+static struct certificate *
+acquire_current(void)
 {
-    const gnutls_datum_t cert = {pair->cert.data, (unsigned)pair->cert.size};
-    const gnutls_datum_t key = {pair->key.data, (unsigned)pair->key.size};
+    pthread_mutex_lock(&lock);
+    struct certificate *certificate = current;
+    atomic_fetch_add(&certificate->references, 1);
+    pthread_mutex_unlock(&lock);
+    return certificate;
+}
+
+static void
+replace_current(struct certificate *certificate)
+{
+    pthread_mutex_lock(&lock);
+    struct certificate *old = current;
+    current = certificate;
+    pthread_mutex_unlock(&lock);
+    release_certificate(old);
+}
+
+/* Returns NULL and fills `why_out` if GnuTLS cannot use the certificate of `context`. */
+static struct certificate *
+parse_certificate(const struct tls_context *context, char *why_out)
+{
+    struct tls_pair pair = {0};
+    tls_context_export(context, &pair);
+    const gnutls_datum_t cert = {pair.cert.data, (unsigned)pair.cert.size};
+    const gnutls_datum_t key = {pair.key.data, (unsigned)pair.key.size};
+    struct certificate *parsed = mem_alloc(sizeof *parsed);
+    *parsed = (struct certificate){.references = 1, .expiry_s = tls_context_expiry_s(context)};
+    bool has_keys = gnutls_privkey_init(&parsed->key) == 0 &&
+                    gnutls_session_ticket_key_generate(&parsed->ticket_key) == 0;
+    QO_ASSERT(has_keys);
     unsigned count = GATE_CHAIN_MAX;
-    *out = (struct parsed){.chain = gnutls_calloc(count, sizeof *out->chain)};
-    int error = gnutls_privkey_init(&out->key);
-    QO_ASSERT(out->chain != NULL && error == 0);
-    error = gnutls_pcert_list_import_x509_raw(out->chain, &count, &cert, GNUTLS_X509_FMT_PEM,
-                                              GNUTLS_X509_CRT_LIST_SORT |
-                                                  GNUTLS_X509_CRT_LIST_IMPORT_FAIL_IF_EXCEED);
+    int error = gnutls_pcert_list_import_x509_raw(parsed->chain, &count, &cert, GNUTLS_X509_FMT_PEM,
+                                                  GNUTLS_X509_CRT_LIST_SORT |
+                                                      GNUTLS_X509_CRT_LIST_IMPORT_FAIL_IF_EXCEED);
     if (error >= 0) {
-        out->count = count;
-        error = gnutls_privkey_import_x509_raw(out->key, &key, GNUTLS_X509_FMT_PEM, NULL, 0);
+        parsed->count = count;
+        error = gnutls_privkey_import_x509_raw(parsed->key, &key, GNUTLS_X509_FMT_PEM, NULL, 0);
     }
+    tls_pair_free(&pair);
     if (error < 0) {
-        free_parsed(out);
+        (void)snprintf(why_out, TLS_WHY_MAX, "%.250s: cannot use this certificate: %s",
+                       watch.files.cert, gnutls_strerror(error));
+        release_certificate(parsed);
+        return NULL;
     }
-    return error < 0 ? error : 0;
+    return parsed;
+}
+
+static bool
+has_expired(const struct certificate *certificate)
+{
+    return certificate->expiry_s <= clock_wall_us() / 1000000;
 }
 
 /* NOLINTBEGIN(readability-function-size): GnuTLS defines the parameters. */
@@ -71,34 +123,17 @@ choose_certificate(gnutls_session_t session, const struct gnutls_cert_retr_st *i
                    gnutls_pcert_st **chain_out, unsigned *count_out, gnutls_ocsp_data_st **ocsp_out,
                    unsigned *ocsp_count_out, gnutls_privkey_t *key_out, unsigned *flags_out)
 {
-    struct parsed parsed;
-    (void)session;
+    const struct session_state *state = gnutls_session_get_ptr(session);
     (void)info;
-    pthread_rwlock_rdlock(&lock);
-    int error = parse_pair(&current, &parsed);
-    pthread_rwlock_unlock(&lock);
-    if (error != 0) {
-        return -1;
-    }
-    *chain_out = parsed.chain;
-    *count_out = parsed.count;
+    *chain_out = state->certificate->chain;
+    *count_out = state->certificate->count;
     *ocsp_out = NULL;
     *ocsp_count_out = 0;
-    *key_out = parsed.key;
-    *flags_out = GNUTLS_CERT_RETR_DEINIT_ALL;
+    *key_out = state->certificate->key;
+    *flags_out = 0;
     return 0;
 }
 /* NOLINTEND(readability-function-size) */
-
-static void
-replace_current(struct tls_pair pair, int64_t expiry_s)
-{
-    pthread_rwlock_wrlock(&lock);
-    tls_pair_free(&current);
-    current = pair;
-    chain_expiry_s = expiry_s;
-    pthread_rwlock_unlock(&lock);
-}
 
 /* Returns whether the files have changed and are now in use. `why_out` is empty unless they are
  * invalid. */
@@ -109,24 +144,16 @@ use_changed_files(char *why_out)
     if (context == NULL) {
         return false;
     }
-    struct tls_pair pair = {0};
-    struct parsed parsed;
-    int64_t expiry_s = tls_context_expiry_s(context);
-    tls_context_export(context, &pair);
+    struct certificate *certificate = parse_certificate(context, why_out);
     tls_context_free(context);
-    int error = parse_pair(&pair, &parsed);
-    if (error != 0) {
-        (void)snprintf(why_out, TLS_WHY_MAX, "%.250s: cannot use this certificate: %s",
-                       watch.files.cert, gnutls_strerror(error));
-        tls_pair_free(&pair);
+    if (certificate == NULL) {
         return false;
     }
-    free_parsed(&parsed);
-    replace_current(pair, expiry_s);
-    if (expiry_s <= clock_wall_us() / 1000000) {
+    if (has_expired(certificate)) {
         fprintf(stderr, "quorder-gate: the certificate in %s has expired; renew it\n",
                 watch.files.cert);
     }
+    replace_current(certificate);
     return true;
 }
 
@@ -149,49 +176,6 @@ https_open(const char *cert_file, const char *key_file)
     return true;
 }
 
-/* The session's user pointer holds the number of bytes since https_note_progress(). */
-static ssize_t
-pull_limited(gnutls_transport_ptr_t session, void *data, size_t size)
-{
-    uintptr_t pulled = (uintptr_t)gnutls_session_get_ptr(session);
-    if (pulled + size > GATE_TLS_INPUT_BYTES_MAX) {
-        errno = ENOBUFS;
-        return -1;
-    }
-    gnutls_transport_ptr_t self = NULL, fd = NULL;
-    gnutls_transport_get_ptr2(session, &self, &fd);
-    ssize_t received = recv((int)(intptr_t)fd, data, size, 0);
-    if (received > 0) {
-        /* NOLINTNEXTLINE(performance-no-int-to-ptr): GnuTLS stores only pointers. */
-        gnutls_session_set_ptr(session, (void *)(pulled + (size_t)received));
-    }
-    return received;
-}
-
-void
-https_note_progress(gnutls_session_t session)
-{
-    gnutls_session_set_ptr(session, NULL);
-}
-
-gnutls_session_t
-https_new_session(int fd)
-{
-    static unsigned char newer[] = "http/1.1", older[] = "http/1.0";
-    const gnutls_datum_t protocols[] = {{newer, sizeof newer - 1}, {older, sizeof older - 1}};
-    gnutls_session_t session = NULL;
-    bool has_memory =
-        gnutls_init(&session, GNUTLS_SERVER | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL) == 0 &&
-        gnutls_priority_set(session, priorities) == 0 &&
-        gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, credentials) == 0 &&
-        gnutls_alpn_set_protocols(session, protocols, 2, 0) == 0;
-    QO_ASSERT(has_memory);
-    /* NOLINTNEXTLINE(performance-no-int-to-ptr): GnuTLS stores only pointers. */
-    gnutls_transport_set_ptr2(session, session, (void *)(intptr_t)fd);
-    gnutls_transport_set_pull_function(session, pull_limited);
-    return session;
-}
-
 void
 https_tick(void)
 {
@@ -210,14 +194,73 @@ https_close(void)
         gnutls_certificate_free_credentials(credentials);
         gnutls_priority_deinit(priorities);
     }
-    replace_current((struct tls_pair){0}, 0);
+    replace_current(NULL);
 }
 
 int64_t
 https_expiry_s(void)
 {
-    pthread_rwlock_rdlock(&lock);
-    int64_t expiry_s = chain_expiry_s;
-    pthread_rwlock_unlock(&lock);
+    pthread_mutex_lock(&lock);
+    int64_t expiry_s = current != NULL ? current->expiry_s : 0;
+    pthread_mutex_unlock(&lock);
     return expiry_s;
+}
+
+/* -- Sessions -------------------------------------------------------------------------------- */
+
+static ssize_t
+pull_limited(gnutls_transport_ptr_t pointer, void *data, size_t size)
+{
+    struct session_state *state = pointer;
+    if (state->pulled + size > GATE_TLS_INPUT_BYTES_MAX) {
+        errno = ENOBUFS;
+        return -1;
+    }
+    ssize_t received = recv(state->fd, data, size, 0);
+    if (received > 0) {
+        state->pulled += (size_t)received;
+    }
+    return received;
+}
+
+void
+https_note_progress(gnutls_session_t session)
+{
+    struct session_state *state = gnutls_session_get_ptr(session);
+    state->pulled = 0;
+}
+
+gnutls_session_t
+https_new_session(int fd)
+{
+    static unsigned char newer[] = "http/1.1", older[] = "http/1.0";
+    const gnutls_datum_t protocols[] = {{newer, sizeof newer - 1}, {older, sizeof older - 1}};
+    struct session_state *state = mem_alloc(sizeof *state);
+    *state = (struct session_state){.certificate = acquire_current(), .fd = fd};
+    /* A ticket of TLS 1.2 contains the session's keys, which would end forward secrecy. */
+    const unsigned flags =
+        GNUTLS_SERVER | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL | GNUTLS_NO_TICKETS_TLS12;
+    gnutls_session_t session = NULL;
+    bool has_memory =
+        gnutls_init(&session, flags) == 0 && gnutls_priority_set(session, priorities) == 0 &&
+        gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, credentials) == 0 &&
+        gnutls_alpn_set_protocols(session, protocols, 2, 0) == 0 &&
+        (has_expired(state->certificate) ||
+         gnutls_session_ticket_enable_server(session, &state->certificate->ticket_key) == 0);
+    QO_ASSERT(has_memory);
+    gnutls_db_set_cache_expiration(session, GATE_TLS_TICKET_S);
+    gnutls_session_set_ptr(session, state);
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): GnuTLS stores only pointers. */
+    gnutls_transport_set_ptr2(session, state, (void *)(intptr_t)fd);
+    gnutls_transport_set_pull_function(session, pull_limited);
+    return session;
+}
+
+void
+https_free_session(gnutls_session_t session)
+{
+    struct session_state *state = gnutls_session_get_ptr(session);
+    gnutls_deinit(session);
+    release_certificate(state->certificate);
+    mem_free(state);
 }

@@ -194,7 +194,7 @@ class Shipped(Files):
             self.assertNotIn("depends_on_date", done.stdout)
 
     def test_files(self):
-        paths = [path for path in ROOT.glob("cluster/**/*.yaml") if re.search("(?m)^machine: ", path.read_text())]
+        paths = [path for path in ROOT.glob("cluster/**/*.yaml") if "\nmachine: " in f"\n{path.read_text()}"]
         self.assertNotRegex(harness.ctl("machine", "check", *paths).stderr, WARNINGS)
         folders = {path.parent for path in paths}
         self.assertGreater(len(folders), 6)

@@ -358,16 +358,23 @@ class Reports(shop.Shop):
 
     def check_unmatched_payment_that_staff_refund(self):
         """They overlook its sale, or follow the runbook, which stops the sale before the webhook."""
-        for is_booked in False, True:
-            payment = self.missed(f"owed-{is_booked}")
+        for state in "PAID", "SUSPENDED":
+            payment = self.missed(f"owed-{state}")
             self.deliver(payment)
-            if is_booked:
-                self.q.send(payment.id, "dismiss_as_booked", sale=payment.sale)
+            self.amend(payment.sale, state)
             self.q.send(payment.id, "refund")
-            self.expect(payment, "REFUNDING", "SUSPENDED" if is_booked else "PAID", 1999)
+            self.expect(payment, "REFUNDING", state, 1999)
             self.deliver_refund(self.books.refunds[-1])
             self.expect(payment, "REFUNDED", "SUSPENDED", 1999)
-            self.assertEqual(len(self.reports(payment)), not is_booked)
+            self.assertEqual(len(self.reports(payment)), state == "PAID")
+
+    def check_missed_payment_that_has_failed(self):
+        payment = self.missed("missed-failed")
+        self.deliver(payment)
+        self.amend(payment.sale, "SUSPENDED")
+        self.q.send(payment.id, "record_refund", refund_id="failed-capture", refund_cents=1999)
+        self.q.send(payment.sale, "cancel")
+        self.expect(payment, "REFUNDED", "CANCELLED", 0)
 
     def check_crash_after_recording_a_full_refund(self):
         payment = self.missed("missed-crash")
@@ -475,6 +482,7 @@ class Reports(shop.Shop):
         self.check_report_with_a_wrong_id()
         self.check_full_refund_of_a_missed_payment()
         self.check_unmatched_payment_that_staff_refund()
+        self.check_missed_payment_that_has_failed()
         self.check_crash_after_recording_a_full_refund()
         self.check_money_that_the_shop_keeps()
         self.check_report_whose_id_is_taken()

@@ -15,6 +15,9 @@ enum { RUN_EVENTS_MAX = 256 };
  * second, further rows of the same commit are written after it. Guessed: 4,096 orders with ten
  * indexed values each stay below the first. */
 enum { LATE_BYTES = 4 * 1024 * 1024, LATE_BYTES_MAX = 16 * 1024 * 1024 };
+/* They are also written once their events have this size, because each search and each count reads
+ * these events. It is about the size of 4,096 small events. */
+enum { LATE_EVENT_BYTES = 1024 * 1024 };
 
 /* A commit pauses the state thread for about 3 us for each row. So a full journal of resources is
  * merged in parts, of which it has this many. */
@@ -43,8 +46,8 @@ enum {
     AUDIT_MAX = QO_AUDIT_MAX,
     REPLACED_MAX = QO_FORGET_EVENTS_MAX,
     CENSUS_EVERY = 4096, /* Events between two writes of the counters in lists/census.h. */
-    /* Delayed index rows are also written after this many commits, which keeps the pause short
-     * while commits are small. Under full load, the census comes at about the same time. */
+    /* The counters and the delayed index rows are also written after this many commits. While
+     * commits are small, that keeps the pause short, and readers have few runs to read. */
     LATE_COMMITS_MAX = 256,
     CLEAN_EVENTS = QO_CLEAN_EVENTS,
     /* The memory for resources (resources/table.h): over 100,000 with short names. The table may

@@ -254,6 +254,7 @@ store_put_event(struct store *store, uint64_t seq, struct bytes event)
     }
     run_add_event(&store->event_run, event);
     store->event_run_count++;
+    store->late_event_bytes += event.size;
 }
 
 void

@@ -44,9 +44,11 @@ struct store {
     bool opens; /* The open batch ends the closure. */
     uint32_t lineage;
     struct fetchers *fetchers;
-    struct batch batch;    /* The open batch. */
-    struct batch late;     /* Index rows that are written later: lists/late.h. */
-    uint32_t late_commits; /* Commits since they were last written. */
+    struct batch batch; /* The open batch. */
+    struct batch late;  /* Index rows that are written later: lists/late.h. */
+    /* The commits since they were last written, and the size of the events of these commits. */
+    uint32_t late_commits;
+    size_t late_event_bytes;
     /* Changes of index rows that are written right after the open batch: lists/late.h. */
     struct overflow overflow;
     struct buf event_run; /* The run of events that is being filled for the open batch. */

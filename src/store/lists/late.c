@@ -98,6 +98,7 @@ late_due(const struct store *store)
     enum { EVENTS_AHEAD = 128, QUICK_BYTES = 32 * 1024 };
     size_t bytes = batch_bytes(&store->late);
     bool may_write = store->late_commits + 1 >= LATE_COMMITS_MAX ||
+                     store->late_event_bytes + QUICK_BYTES >= LATE_EVENT_BYTES ||
                      census_due(store, store->applied.seq + EVENTS_AHEAD);
     return bytes >= LATE_BYTES - LATE_BYTES / 8 || (bytes > QUICK_BYTES && may_write) ||
            (bytes > 0 && (store->applied.seq + 1) % CENSUS_EVERY == 0);
@@ -139,6 +140,7 @@ move_to_batch(struct store *store)
     }
     batch_clear(late);
     store->late_commits = 0;
+    store->late_event_bytes = 0;
 }
 
 void
@@ -155,12 +157,13 @@ late_commit(struct store *store, uint64_t seq)
     if (overflow->deletions > 0) {
         repair_put_overflow(store, true);
     }
-    bool due = store->keep_put || census_due(store, seq) || batch_bytes(&store->late) >= LATE_BYTES;
+    store->late_commits++;
+    bool due =
+        store->keep_put || census_due(store, seq) || batch_bytes(&store->late) >= LATE_BYTES ||
+        store->late_event_bytes >= LATE_EVENT_BYTES || store->late_commits >= LATE_COMMITS_MAX;
     if (due && overflow->puts == 0) {
         move_to_batch(store);
         census_put(store, seq);
-    } else if (++store->late_commits >= LATE_COMMITS_MAX && overflow_empty(overflow)) {
-        move_to_batch(store);
     }
 #if defined(QO_MUTANT_DELETION_DELAYED)
     if (store->erases) {
@@ -229,9 +232,26 @@ has_indexes(const struct registry *registry)
     return false;
 }
 
+static void
+restore_event_bytes(struct store *store)
+{
+    struct store_view *view = store_view_begin(store);
+    struct store_events *events = events_since_census(view);
+    struct bytes event;
+    uint64_t seq;
+    while (store->late_event_bytes < LATE_EVENT_BYTES && store_events_next(events, &seq, &event)) {
+        store->late_event_bytes += event.size;
+    }
+    store_events_end(events);
+    store_view_end(view);
+}
+
 bool
 late_open(struct store *store)
 {
+    if (registry_machines_count(store->registry, REGISTRY_PUBLISHED) > 0) {
+        restore_event_bytes(store);
+    }
     if (!has_indexes(store->registry)) {
         return false;
     }

@@ -5,10 +5,10 @@
  * inserting a single index row takes a search through the whole memtable. That is as much work as
  * inserting all other rows of a new order. Therefore index rows are collected, and written in
  * sorted order with the next census. The census is the number of orders in each state, and is
- * written after CENSUS_EVERY events (census.h), or earlier if the collected rows take LATE_BYTES.
- * They are also written, without a census, after LATE_COMMITS_MAX commits. Until the census,
- * readers derive the missing index rows from the events since the last census. After a restart, the
- * rows are collected again from these events.
+ * written after CENSUS_EVERY events (census.h), LATE_EVENT_BYTES of events or LATE_COMMITS_MAX
+ * commits, or once the collected rows take LATE_BYTES. Until then, readers derive the missing index
+ * rows from the events since the last census. After a restart, the rows are collected again from
+ * these events.
  *
  * Deletions are not delayed, because the key of an index row may contain personal data. A delayed
  * deletion would be lost in a restart, and its row would stay forever. Or it would write an erased

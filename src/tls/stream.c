@@ -219,13 +219,24 @@ shake_hands(struct tls_stream *stream)
 
 /* -- Data -------------------------------------------------------------------------------------- */
 
-/* Decrypts until OpenSSL needs more input, so that all of `received` is consumed. */
+/* Empties OpenSSL's error queue, as SSL_get_error() requires. ERR_clear_error() alone would reset
+ * each slot of an empty queue too. */
+static void
+clear_errors(void)
+{
+    if (ERR_peek_last_error() != 0) {
+        ERR_clear_error();
+    }
+}
+
+/* Decrypts all of `received`. Stops when no input is left, because another SSL_read() would only
+ * allocate and free a buffer. */
 static enum tls_result
 read_data(struct tls_stream *stream, struct buf *plain)
 {
-    for (;;) {
+    do {
         uint8_t *room = buf_reserve(plain, TLS_RECORD_BYTES);
-        ERR_clear_error();
+        clear_errors();
         int got = SSL_read(stream->ssl, room, TLS_RECORD_BYTES);
         if (got > 0) {
             plain->size += (size_t)got;
@@ -240,7 +251,8 @@ read_data(struct tls_stream *stream, struct buf *plain)
         default:
             return fail(stream);
         }
-    }
+    } while (stream->received.size > 0 || SSL_has_pending(stream->ssl) != 0);
+    return TLS_CONTINUES;
 }
 
 enum tls_result
@@ -276,7 +288,7 @@ tls_send(struct tls_stream *stream, struct bytes plain, struct buf *out)
     stream->out = out;
     while (plain.size > 0 && !stream->failed) {
         int size = plain.size < TLS_RECORD_BYTES ? (int)plain.size : (int)TLS_RECORD_BYTES;
-        ERR_clear_error();
+        clear_errors();
         if (SSL_write(stream->ssl, plain.data, size) != size) {
             (void)fail(stream);
             break;

@@ -187,6 +187,16 @@ encrypted_output(struct session *session, bool last)
     return &session->sealed;
 }
 
+void
+encrypted_seal_queued(const struct sessions *sessions)
+{
+    for (struct session *one = sessions->to_flush; one != NULL; one = one->next_to_flush) {
+        if (one->tls != NULL && one->state == SESSION_OPEN && one->out.size <= TLS_RECORD_BYTES) {
+            (void)encrypted_output(one, false);
+        }
+    }
+}
+
 bool
 encrypted_is_overdue(const struct session *session, int64_t now_us)
 {

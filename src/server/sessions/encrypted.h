@@ -37,6 +37,9 @@ void encrypted_receive(struct session *session, struct bytes received);
 /* Encrypts the session's output and empties the output buffer. Returns the encrypted bytes to send.
  * `last` means that no output will follow. */
 struct buf *encrypted_output(struct session *session, bool last);
+/* Encrypts the small outputs of all sessions that wait for a flush. Without system calls in
+ * between, OpenSSL's code stays in the processor's caches. */
+void encrypted_seal_queued(const struct sessions *sessions);
 
 /* Returns whether the handshake has taken too long. */
 bool encrypted_is_overdue(const struct session *session, int64_t now_us);

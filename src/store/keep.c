@@ -364,12 +364,15 @@ keep_find_time(struct store_view *view, uint64_t from, int64_t time, int64_t *ol
 {
     uint64_t low = from == 0 ? 1 : from, high = view->applied.seq + 1;
     *oldest_out = view->applied.time;
+    /* The binary search tries the oldest event first. Usually even this event is not older than
+     * `time`, which ends the search at once. */
+    struct store_events *events = store_events_begin(view, low, false);
     for (bool at_low = true; low < high; at_low = false) {
-        /* The binary search tries the oldest event first. Usually even this event is not older than
-         * `time`, which ends the search at once. */
         uint64_t middle = at_low ? low : low + (high - low) / 2;
-        struct store_events *events = store_events_begin(view, middle, false);
         struct event_record event;
+        if (!at_low) {
+            view_seek_event(events, middle);
+        }
         bool found = view_next_event(events, &event);
         *oldest_out = found && at_low ? event.at : *oldest_out;
         if (found && event.at < time) {
@@ -377,8 +380,8 @@ keep_find_time(struct store_view *view, uint64_t from, int64_t time, int64_t *ol
         } else {
             high = middle; /* The events from `middle` up to the found one no longer exist. */
         }
-        store_events_end(events);
     }
+    store_events_end(events);
     return low;
 }
 

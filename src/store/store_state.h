@@ -136,6 +136,8 @@ bool view_find_order(struct store_view *view, struct bytes id, const char *refer
 /* Like view_find_order(), but a missing order is always a fatal error. */
 void view_read_order(struct store_view *view, struct bytes id, const char *referenced,
                      struct buf *bytes, struct order_record *record_out);
+/* Moves the iterator to `from`, in either direction. */
+void view_seek_event(struct store_events *events, uint64_t from);
 /* Does the same as store_events_next(), and decodes the event. */
 bool view_next_event(struct store_events *events, struct event_record *event_out);
 

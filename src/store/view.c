@@ -158,15 +158,21 @@ struct store_events *
 store_events_begin(struct store_view *view, uint64_t from, bool passing)
 {
     struct store_events *events = mem_zalloc(sizeof *events);
-    struct key first = key_event(from);
-    struct bytes passed;
     events->view = view;
     events->runs = walk_events(view, passing);
+    view_seek_event(events, from);
+    return events;
+}
+
+void
+view_seek_event(struct store_events *events, uint64_t from)
+{
+    struct key first = key_event(from);
+    struct bytes passed;
     run_load(events, rocks_seek_back(events->runs, &first) || rocks_seek(events->runs, &first));
     while (!events->ended && events->next < from && run_next_event(&events->run, &passed)) {
         events->next++;
     }
-    return events;
 }
 
 bool

@@ -1,16 +1,17 @@
 /*
- * read_cache: records of orders that readers have recently read by their id.
+ * read_cache: records of orders that readers have recently read.
  *
- * A hit returns exactly the record that the reader's snapshot has. Orders are hashed to buckets.
- * Before the state thread writes or deletes an order, it marks the bucket with the first log index
- * at which a snapshot can contain that change. A cached record has the applied index of the
- * snapshot from which it was read. If the mark is above neither that index nor the index of the
- * reader's snapshot, no order of the bucket has changed between the two snapshots. So the state
- * thread never waits for a reader, and never touches a record.
+ * A hit returns exactly the record that the reader's snapshot has. Orders are hashed to marks.
+ * Before the state thread writes or deletes an order, it sets the mark to the first log index at
+ * which a snapshot can contain that change. A cached record has the applied index of the snapshot
+ * from which it was read. If the mark is above neither that index nor the index of the reader's
+ * snapshot, no order with this mark has changed between the two snapshots. So the state thread
+ * never waits for a reader, and never touches a record.
  *
- * Records are appended to rings, which overwrite their oldest records.
+ * Records are appended to rings, which overwrite their oldest records. Searches have a partition
+ * with its own rings, so they cannot evict the orders that clients read by id.
  *
- * Thread: any, except read_cache_changes(). Memory: at most the size given to read_cache_open().
+ * Thread: any, except read_cache_changes(). Memory: the sizes given to read_cache_open().
  */
 #ifndef STORE_READ_CACHE_H
 #define STORE_READ_CACHE_H
@@ -20,10 +21,13 @@
 
 #include "common/bytes.h"
 
-/* The cache gets the fraction 1 / READ_CACHE_SHARE of `block_cache_bytes`. By default, that is
- * enough for more than 100,000 usual orders. A block of a file holds many orders that no client
- * reads. */
-enum { READ_CACHE_SHARE = 4 };
+/* The partitions. */
+enum read_cache_use { READ_CACHE_BY_ID, READ_CACHE_SEARCH, READ_CACHE_USES };
+
+/* Each partition gets the fraction 1 / SHARE of `block_cache_bytes`. By default, that is enough for
+ * more than 100,000 usual orders by id, and an eighth as many for searches. A block of a file holds
+ * many orders that no client reads. */
+enum { READ_CACHE_BY_ID_SHARE = 4, READ_CACHE_SEARCH_SHARE = 32 };
 
 struct read_cache;
 
@@ -32,9 +36,10 @@ struct read_cache_key {
     struct bytes id;
     uint64_t hash;
     uint64_t index;
+    enum read_cache_use use;
 };
 
-struct read_cache *read_cache_open(uint64_t bytes_max);
+struct read_cache *read_cache_open(uint64_t by_id_bytes, uint64_t search_bytes);
 void read_cache_close(struct read_cache *cache);
 
 /* Announces that snapshots from `index` on may have another record of the order, or none. Must be

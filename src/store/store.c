@@ -117,10 +117,12 @@ store_open(const struct store_options *options)
     checkpoint_path(database, store->directory, STORE_DATABASE);
     uint64_t cache_bytes =
         options->block_cache_bytes != 0 ? options->block_cache_bytes : BLOCK_CACHE_DEFAULT_BYTES;
-    store->read_cache = read_cache_open(cache_bytes / READ_CACHE_SHARE);
+    uint64_t by_id_bytes = cache_bytes / READ_CACHE_BY_ID_SHARE;
+    uint64_t search_bytes = cache_bytes / READ_CACHE_SEARCH_SHARE;
+    store->read_cache = read_cache_open(by_id_bytes, search_bytes);
     store->options =
         (struct rocks_options){.shards = options->shards,
-                               .block_cache_bytes = cache_bytes - cache_bytes / READ_CACHE_SHARE,
+                               .block_cache_bytes = cache_bytes - by_id_bytes - search_bytes,
                                .memtable_bytes = options->memtable_bytes,
                                .filter_bytes = options->filter_bytes,
                                .compaction_bytes_per_s = options->compaction_bytes_per_s,

@@ -127,6 +127,9 @@ struct store_view {
     struct resource_journal_reader journal;
 };
 
+/* Like store_view_get_order_cached(), with any partition of the cache. */
+bool view_get_order_cached(struct store_view *view, enum read_cache_use use, struct bytes id,
+                           struct buf *out);
 /* Reads the record of an order to which a row refers. Returns false if the order has been removed.
  * If no order was ever removed, a missing record is a fatal error. `referenced` is inserted into
  * that error message to say where the order was referenced, for example "is in a list".

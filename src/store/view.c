@@ -57,10 +57,11 @@ store_view_get_order(struct store_view *view, struct bytes id, struct buf *out)
 }
 
 bool
-store_view_get_order_cached(struct store_view *view, struct bytes id, struct buf *out)
+view_get_order_cached(struct store_view *view, enum read_cache_use use, struct bytes id,
+                      struct buf *out)
 {
     struct read_cache *cache = view->store->read_cache;
-    const struct read_cache_key key = {id, hash_xxh64(id), view->applied.index};
+    const struct read_cache_key key = {id, hash_xxh64(id), view->applied.index, use};
     size_t before = out->size;
     if (read_cache_get(cache, &key, out)) {
         return true;
@@ -73,9 +74,15 @@ store_view_get_order_cached(struct store_view *view, struct bytes id, struct buf
 }
 
 bool
+store_view_get_order_cached(struct store_view *view, struct bytes id, struct buf *out)
+{
+    return view_get_order_cached(view, READ_CACHE_BY_ID, id, out);
+}
+
+bool
 store_get_order_if_cached(struct store *store, struct bytes id, struct buf *out)
 {
-    const struct read_cache_key key = {id, hash_xxh64(id), store->applied.index};
+    const struct read_cache_key key = {id, hash_xxh64(id), store->applied.index, READ_CACHE_BY_ID};
     return read_cache_get(store->read_cache, &key, out);
 }
 

@@ -6,6 +6,7 @@ The class ManyOrders has more orders than one request reads.
 """
 
 import hashlib
+import itertools
 import re
 
 import msgpack
@@ -330,3 +331,20 @@ class Parameters(harness.Test):
         self.assertLess(len(first["orders"]), count)
         self.assertEqual([order["attributes"]["due"] for order in first["orders"] + rest["orders"]],
                          list(range(1, count + 1)))
+
+    def test_a_page_is_measured_by_the_size_of_its_response(self):
+        """Tiny attributes take half as much again in the store, where this page exceeds a message."""
+        count, tiny = 1001, {f"a{n:03}": 1 for n in range(125)}
+        declared = "".join(f"  {name}: {{type: integer}}\n" for name in tiny)
+        self.cluster.call(1, "machine.put", source=(
+            "machine: wide\nversion: 1\ninitial: A\nstates: {A: {}, Z: {final: true}}\n"
+            f"events: {{end: {{from: A, to: Z}}}}\n"
+            f"attributes:\n  n: {{type: integer, indexed: true}}\n{declared}"))
+        for numbers in itertools.batched(range(count), 100):
+            self.cluster.call(1, "order.batch", atomic=False, operations=[
+                {"op": "create", "id": f"w{n}", "machine": "wide", "attributes": {"n": n, **tiny}}
+                for n in numbers])
+        first = self.cluster.call(1, "order.list", machine="wide", by="n", limit=1000)
+        rest = self.cluster.call(1, "order.list", machine="wide", by="n", cursor=first["cursor"])
+        self.assertEqual(len(first["orders"]), 1000)
+        self.assertEqual([order["id"] for order in rest["orders"]], ["w1000"])

@@ -39,7 +39,7 @@ a_hit_is_the_record_of_the_snapshot(void **state)
 {
     static uint64_t written[INDEXES][ORDERS]; /* For each snapshot: the last write of an order. */
     uint64_t prng = seed_init();
-    struct read_cache *cache = read_cache_open(QO_KIB(16u));
+    struct read_cache *cache = read_cache_open(QO_KIB(16u), QO_KIB(12u));
     struct buf want = {0}, got = {0};
     char text[ID_SIZE];
     uint32_t hits = 0;
@@ -53,7 +53,8 @@ a_hit_is_the_record_of_the_snapshot(void **state)
             uint64_t order = seed_below(&prng, ORDERS);
             struct bytes id = make_id(order, text);
             uint64_t age = seed_below(&prng, index < 10 ? index : 10);
-            const struct read_cache_key key = {id, hash_xxh64(id), index - age};
+            enum read_cache_use use = (enum read_cache_use)seed_below(&prng, READ_CACHE_USES);
+            const struct read_cache_key key = {id, hash_xxh64(id), index - age, use};
             struct bytes record = make_record(order, written[key.index][order], &want);
             buf_clear(&got);
             if (read_cache_get(cache, &key, &got)) {

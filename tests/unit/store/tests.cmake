@@ -1,4 +1,5 @@
 qo_unit_test(store/read_cache LINKS qo_machine Threads::Threads)
+qo_unit_test(store/range LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
 qo_unit_test(store/record)
 qo_unit_test(store/registry LINKS qo_machine Threads::Threads)
 qo_unit_test(store/store LINKS qo_machine Threads::Threads)

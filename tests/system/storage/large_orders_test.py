@@ -106,11 +106,11 @@ class Batches(Crates):
         self.check_peaks("full batches")
 
         self.write_long_history("diary")
-        self.call("machine.put", source=CRATE.format(version=2, period="forget: 1s"))
+        self.call("machine.put", source=CRATE.format(version=2, period="forget: 1s"), accept=["retention"])
         for order in orders[-1], "diary":
             self.await_erasure(order)
         self.check_peaks("the erasure")
-        self.call("machine.put", source=CRATE.format(version=3, period="keep: 2s"))
+        self.call("machine.put", source=CRATE.format(version=3, period="keep: 2s"), accept=["retention"])
         eventually(lambda: self.call("order.count", machine="crate")["total"] == 0)
         self.check_peaks("the removal")
 

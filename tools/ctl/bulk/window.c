@@ -1,6 +1,8 @@
 /* See window.h. Thread: main. */
 #include "bulk/window.h"
 
+#include "calls.h"
+
 enum { DEADLINE_MS_MIN = 60000, REQUESTS_PER_PACKET = 64 };
 
 uint32_t
@@ -51,7 +53,7 @@ bulk_send(struct bulk_window *window, struct qo_request *request, void *item)
     }
     struct bulk_slot *slot = &window->slots[window->next % BULK_WINDOW_MAX];
     *slot = (struct bulk_slot){.item = item};
-    apply_options(window->ctl, request);
+    (window->has_shared_options ? ctl_add_options : apply_options)(window->ctl, request);
     if (qo_call_queued(window->ctl->client, request, pending_complete, &slot->pending) !=
         QO_CODE_OK) {
         /* The client's queue is full, or the request is invalid. Unlike an asynchronous call, a

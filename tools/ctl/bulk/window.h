@@ -1,5 +1,5 @@
 /*
- * window: sends the requests of a bulk change, with a limited number in flight.
+ * window: sends the requests of a bulk command, with a limited number in flight.
  *
  * Results are handled in the sequence of sending. After a retry, the cluster may execute requests
  * in another sequence, so drain the window before a request that depends on an earlier one.
@@ -14,12 +14,13 @@
 
 enum { BULK_WINDOW_MAX = (int)QO_OUTSTANDING_MAX / 2 };
 
-/* Set the first three fields, and zero the rest. The client of `ctl` must be open. */
+/* Set the first group of fields, and zero the rest. The client of `ctl` must be open. */
 struct bulk_window {
     struct ctl *ctl;
     /* Called once for each request, with the `item` of bulk_send(). Must not use this window. */
     void (*finish)(void *context, void *item, const struct qo_result *result);
     void *context;
+    bool has_shared_options; /* Requests get ctl_add_options() instead of bulk_deadline_ms(). */
 
     uint64_t first, next; /* Requests `first` to `next` - 1 are in flight. */
     struct bulk_slot {

@@ -3,12 +3,21 @@
 
 #include <stdio.h>
 
+#include "bulk/window.h"
 #include "calls.h"
 #include "cli/failures.h"
 
 enum {
     FIRST_BATCH_EVENTS = 8, /* Enough for most healthy orders. */
     BATCH_EVENTS = 250,
+};
+
+struct diagnoses {
+    struct ctl *ctl;
+    const struct machine *latest;
+    diagnosis_visitor *visit;
+    void *context;
+    int status;
 };
 
 bool
@@ -39,44 +48,74 @@ add_event(struct diagnosis *diagnosis, const struct qo_event *event)
 }
 
 /* Reads backwards from the listed version, so that the result matches the listed state. */
-static int
-read_history(struct ctl *ctl, const struct qo_order *order, struct diagnosis *diagnosis)
+static struct qo_request
+make_first_request(const struct ctl *ctl, const struct qo_order *order)
 {
-    struct qo_request request = {.method = QO_METHOD_HISTORY,
-                                 .id = order->id,
-                                 .from_version = order->version,
-                                 .descending = true,
-                                 .limit = FIRST_BATCH_EVENTS,
-                                 .consistency = ctl->consistency,
-                                 .min_seq = order->seq};
-    int status = EXIT_OK;
-    for (bool more = true; more; request.limit = BATCH_EVENTS) {
-        struct qo_result *result = ctl_ask(ctl, &request);
-        if (qo_result_code(result) != QO_CODE_NOT_FOUND) { /* Retention may have removed it. */
-            status = ctl_check_result(ctl, result);
-        }
-        size_t count = 0;
-        const struct qo_event *events = qo_result_events(result, &count);
-        more = count > 0;
-        for (size_t i = 0; i < count && more; i++) {
-            more = add_event(diagnosis, &events[i]);
-            request.from_version = events[i].version - 1;
-        }
-        more = more && qo_result_page(result)->more;
-        qo_result_free(result);
+    return (struct qo_request){.method = QO_METHOD_HISTORY,
+                               .id = order->id,
+                               .from_version = order->version,
+                               .descending = true,
+                               .limit = FIRST_BATCH_EVENTS,
+                               .consistency = ctl->consistency,
+                               .min_seq = order->seq};
+}
+
+/* Returns the version at which to continue, or 0 if no older events are needed. */
+static uint64_t
+add_page(struct diagnoses *diagnoses, struct diagnosis *diagnosis, const struct qo_result *page)
+{
+    if (qo_result_code(page) != QO_CODE_NOT_FOUND) { /* Retention may have removed the order. */
+        diagnoses->status = ctl_check_result(diagnoses->ctl, page);
     }
-    return status;
+    size_t count = 0;
+    const struct qo_event *events = qo_result_events(page, &count);
+    bool more = count > 0;
+    for (size_t i = 0; i < count && more; i++) {
+        more = add_event(diagnosis, &events[i]);
+    }
+    return more && qo_result_page(page)->more ? events[count - 1].version - 1 : 0;
+}
+
+static void
+finish_diagnosis(void *context, void *item, const struct qo_result *first_page)
+{
+    struct diagnoses *diagnoses = context;
+    struct ctl *ctl = diagnoses->ctl;
+    const struct qo_order *order = *(const struct qo_order **)item;
+    if (diagnoses->status != EXIT_OK) {
+        return;
+    }
+    struct diagnosis found = {.attempts = {.latest = diagnoses->latest,
+                                           .failed = ctl->failed,
+                                           .has_ended = order->is_final}};
+    struct qo_request request = make_first_request(ctl, order);
+    request.limit = BATCH_EVENTS;
+    request.from_version = add_page(diagnoses, &found, first_page);
+    while (request.from_version > 0) {
+        struct qo_result *page = ctl_ask(ctl, &request);
+        request.from_version = add_page(diagnoses, &found, page);
+        qo_result_free(page);
+    }
+    if (found.reason[0] == '\0' && found.attempts.is_failing) {
+        (void)snprintf(found.reason, sizeof found.reason, "%s",
+                       attempts_last_reason(&found.attempts));
+    }
+    if (diagnoses->status == EXIT_OK) {
+        diagnoses->visit(diagnoses->context, order, &found);
+    }
 }
 
 int
-diagnosis_read(struct ctl *ctl, const struct machine *latest, const struct qo_order *order,
-               struct diagnosis *out)
+diagnosis_read_all(struct ctl *ctl, const struct machine *latest, const struct qo_order **orders,
+                   size_t count, diagnosis_visitor *visit, void *context)
 {
-    *out = (struct diagnosis){
-        .attempts = {.latest = latest, .failed = ctl->failed, .has_ended = order->is_final}};
-    int status = read_history(ctl, order, out);
-    if (out->reason[0] == '\0' && out->attempts.is_failing) {
-        (void)snprintf(out->reason, sizeof out->reason, "%s", attempts_last_reason(&out->attempts));
+    struct diagnoses diagnoses = {ctl, latest, visit, context, EXIT_OK};
+    struct bulk_window window = {
+        .ctl = ctl, .finish = finish_diagnosis, .context = &diagnoses, .has_shared_options = true};
+    for (size_t i = 0; i < count && diagnoses.status == EXIT_OK; i++) {
+        struct qo_request request = make_first_request(ctl, orders[i]);
+        bulk_send(&window, &request, (void *)&orders[i]);
     }
-    return status;
+    bulk_drain(&window);
+    return diagnoses.status;
 }

@@ -17,9 +17,15 @@ struct diagnosis {
     uint64_t undone_seq;
 };
 
-/* `latest` is the order's machine, linked to its earlier versions. Returns an exit status. */
-int diagnosis_read(struct ctl *ctl, const struct machine *latest, const struct qo_order *order,
-                   struct diagnosis *out);
+typedef void diagnosis_visitor(void *context, const struct qo_order *order,
+                               const struct diagnosis *diagnosis);
+
+/* Visits the orders in their sequence, with many reads in flight. `latest` is their machine, linked
+ * to its earlier versions. The client must be open. Stops at the first failure, and returns an exit
+ * status. */
+int diagnosis_read_all(struct ctl *ctl, const struct machine *latest,
+                       const struct qo_order **orders, size_t count, diagnosis_visitor *visit,
+                       void *context);
 
 /* Reports whether the event is an undo, or was undone. Call it for each event of an order, newest
  * first, with an `undone_seq` that starts at 0. */

@@ -73,21 +73,29 @@ classify_state(struct live_state *state)
     return is_live;
 }
 
-static int
-count_if_failing(struct ctl *ctl, struct live_state *state, const struct qo_order *order)
+static void
+count_if_failing(void *context, const struct qo_order *order, const struct diagnosis *diagnosis)
 {
-    if (json_object_get(state->examined, order->id) != NULL) {
-        state->is_truncated = false; /* The two samples overlap. */
-        return EXIT_OK;
+    struct live_state *state = context;
+    (void)order;
+    state->failing += diagnosis->attempts.is_failing ? 1 : 0;
+}
+
+static int
+count_failing(struct ctl *ctl, struct live_state *state, const struct qo_order *orders,
+              size_t count)
+{
+    const struct qo_order *candidates[SAMPLE_ORDERS];
+    size_t found = 0;
+    for (size_t i = 0; i < count && i < SAMPLE_ORDERS; i++) {
+        if (json_object_get(state->examined, orders[i].id) != NULL) {
+            state->is_truncated = false; /* The two samples overlap. */
+        } else if (orders[i].version >= ATTEMPTS_VERSION_MIN) {
+            candidates[found++] = &orders[i];
+        }
+        json_set(state->examined, orders[i].id, json_true());
     }
-    json_set(state->examined, order->id, json_true());
-    if (order->version < ATTEMPTS_VERSION_MIN) {
-        return EXIT_OK;
-    }
-    struct diagnosis diagnosis;
-    int status = diagnosis_read(ctl, state->latest, order, &diagnosis);
-    state->failing += diagnosis.attempts.is_failing ? 1 : 0;
-    return status;
+    return diagnosis_read_all(ctl, state->latest, candidates, found, count_if_failing, state);
 }
 
 static int
@@ -109,8 +117,8 @@ sample_state(struct ctl *ctl, struct live_state *state, bool newest)
     if (count > 0 && !newest) {
         state->is_truncated = state->has_retries && qo_result_page(result)->cursor != NULL;
     }
-    for (size_t i = 0; i < count && state->has_retries && status == EXIT_OK; i++) {
-        status = count_if_failing(ctl, state, &orders[i]);
+    if (state->has_retries && status == EXIT_OK) {
+        status = count_failing(ctl, state, orders, count);
     }
     qo_result_free(result);
     qo_request_free(request);

@@ -48,6 +48,7 @@ struct search {
     struct ctl *ctl;
     struct filters *filters;
     const struct machine *latest;
+    enum search_output output;
     bool only_failing;
     bool shows_event; /* Rows describe the last event instead of the last failure. */
     json_t *states;   /* The keys are the states that can have failing orders, or else live ones. */
@@ -75,32 +76,57 @@ matches_reason(const char *pattern, const char *reason)
            (strchr(pattern, '*') != NULL && fnmatch(pattern, reason, 0) == 0);
 }
 
+/* The rows of one batch of orders. */
+struct matches {
+    const struct search *search;
+    json_t *rows;
+    size_t rows_max;
+    const struct qo_order *surplus; /* The first match that does not fit, or NULL. */
+};
+
 /* Appends a row if the order passes --failing and --last-reason. */
-static int
-examine_order(const struct search *search, const struct qo_order *order, json_t *rows)
+static void
+examine_order(void *context, const struct qo_order *order, const struct diagnosis *diagnosis)
 {
-    if (search->only_failing && (order->version < ATTEMPTS_VERSION_MIN ||
-                                 json_object_get(search->states, order->state) == NULL)) {
-        return EXIT_OK;
-    }
-    struct diagnosis diagnosis;
-    int status = diagnosis_read(search->ctl, search->latest, order, &diagnosis);
+    struct matches *matches = context;
+    const struct search *search = matches->search;
     const char *reason =
-        search->shows_event ? diagnosis.reason : attempts_last_reason(&diagnosis.attempts);
-    if ((search->only_failing && !diagnosis.attempts.is_failing) ||
-        !matches_reason(search->ctl->last_reason, reason)) {
-        return status;
+        search->shows_event ? diagnosis->reason : attempts_last_reason(&diagnosis->attempts);
+    if ((search->only_failing && !diagnosis->attempts.is_failing) ||
+        !matches_reason(search->ctl->last_reason, reason) || matches->surplus != NULL) {
+        return;
     }
-    json_t *row = json_of_order(order);
+    if (json_array_size(matches->rows) == matches->rows_max) {
+        matches->surplus = order;
+        return;
+    }
+    json_t *row = search->output == SEARCH_GROUPS ? json_pack("{s:s}", "state", order->state)
+                                                  : json_of_order(order);
     if (search->only_failing) {
-        set_attempts(search->ctl, row, &diagnosis.attempts);
+        set_attempts(search->ctl, row, &diagnosis->attempts);
     }
     if (search->shows_event) {
-        json_set(row, "last_event", json_text(diagnosis.event[0] != '\0' ? diagnosis.event : NULL));
+        json_set(row, "last_event",
+                 json_text(diagnosis->event[0] != '\0' ? diagnosis->event : NULL));
     }
     json_set(row, "last_reason", json_text(reason[0] != '\0' ? reason : NULL));
-    json_add(rows, row);
-    return status;
+    json_add(matches->rows, row);
+}
+
+static int
+examine_orders(struct matches *matches, const struct qo_order *orders, size_t count)
+{
+    const struct search *search = matches->search;
+    const struct qo_order *candidates[BATCH_ORDERS];
+    size_t found = 0;
+    for (size_t i = 0; i < count && i < BATCH_ORDERS; i++) {
+        if (!search->only_failing || (orders[i].version >= ATTEMPTS_VERSION_MIN &&
+                                      json_object_get(search->states, orders[i].state) != NULL)) {
+            candidates[found++] = &orders[i];
+        }
+    }
+    return diagnosis_read_all(search->ctl, search->latest, candidates, found, examine_order,
+                              matches);
 }
 
 /* -- Pages ----------------------------------------------------------------------------------- */
@@ -122,20 +148,18 @@ examine_batch(struct search *search, json_t *rows, size_t rows_max)
         status = ctl_check_result(search->ctl, result);
         size_t count = 0;
         const struct qo_order *orders = qo_result_orders(result, &count);
-        json_t *found = json_array();
-        fits = true;
-        for (size_t i = 0; i < count && fits && status == EXIT_OK; i++) {
-            status = examine_order(search, &orders[i], found);
-            fits = json_array_size(found) <= wanted;
-            size = i;
-        }
-        if (fits && status == EXIT_OK) {
-            (void)json_array_extend(rows, found);
+        struct matches found = {.search = search, .rows = json_array(), .rows_max = wanted};
+        status = status == EXIT_OK ? examine_orders(&found, orders, count) : status;
+        fits = found.surplus == NULL;
+        if (!fits) {
+            size = (size_t)(found.surplus - orders);
+        } else if (status == EXIT_OK) {
+            (void)json_array_extend(rows, found.rows);
             json_decref(search->cursor);
             search->cursor = json_of_key(result, "cursor");
             (void)pages_continue(search->filters->request, result);
         }
-        json_decref(found);
+        json_decref(found.rows);
         qo_result_free(result);
     }
     return status;
@@ -297,6 +321,7 @@ search_print(struct filters *filters, enum search_output output)
     struct search search = {.ctl = ctl,
                             .filters = filters,
                             .latest = catalog_latest(&catalog, bytes_text(ctl->arguments[0])),
+                            .output = output,
                             .only_failing = ctl->given[KEY_FAILING],
                             .states = json_object()};
     search.shows_event = !search.only_failing || ctl->given[KEY_WHY] || ctl->last_reason != NULL;

@@ -41,6 +41,15 @@ struct transitions {
     int status; /* Nothing more is sent unless it is EXIT_OK. */
 };
 
+/* The use of the run's request id in an order's history. */
+enum repeat { REPEAT_UNKNOWN, REPEAT_NONE, REPEAT_SENT, REPEAT_UNDONE, REPEAT_REUSED };
+
+struct sent_order {
+    struct selected_order order;
+    bool awaits_history; /* The window returns the history first, and then the event's result. */
+    enum repeat repeat;
+};
+
 /* Appends a hash of the order's id to --request-id. Otherwise, `order undo` would take neighbouring
  * events for one atomic batch. */
 static void
@@ -108,42 +117,57 @@ count_receipt(struct transitions *all, const struct qo_result *result)
     json_decref(receipt);
 }
 
-/* Looks for the request id in the order's newest events, because a node ignores it in a dry run,
- * and replays an undone receipt below FEATURE_UNDONE_REQUESTS. Returns true if it has found the id,
- * and has counted the order. */
-static bool
-count_repeat(struct transitions *all, const struct selected_order *order)
+static struct qo_request
+make_history_request(const struct selected_order *order)
 {
-    struct ctl *ctl = all->ctl;
-    struct qo_request request = {
+    return (struct qo_request){
         .method = QO_METHOD_HISTORY, .id = order->id, .descending = true, .limit = QO_LIMIT_MAX};
-    struct qo_result *result = bulk_call(ctl, &request);
-    if (qo_result_code(result) != QO_CODE_NOT_FOUND) {
-        all->status = ctl_check_result(ctl, result);
-    }
+}
+
+/* Looks for the request id in the order's newest events, because a node ignores it in a dry run,
+ * and replays an undone receipt below FEATURE_UNDONE_REQUESTS. */
+static enum repeat
+find_repeat(const struct ctl *ctl, const struct selected_order *order,
+            const struct qo_result *history)
+{
     char request_id[QO_REQUEST_ID_MAX + 1];
     make_transition_id(ctl, order->id, request_id);
     size_t count = 0;
-    const struct qo_event *events = qo_result_events(result, &count), *earlier = NULL;
+    const struct qo_event *events = qo_result_events(history, &count);
     uint64_t undone_seq = 0;
-    bool is_undone = false;
-    for (size_t i = 0; i < count && earlier == NULL; i++) {
-        is_undone = diagnosis_is_undone(&events[i], &undone_seq);
+    for (size_t i = 0; i < count; i++) {
+        bool is_undone = diagnosis_is_undone(&events[i], &undone_seq);
         if (events[i].request_id != NULL && strcmp(events[i].request_id, request_id) == 0) {
-            earlier = &events[i];
+            bool is_same = events[i].version == order->version + 1 &&
+                           strcmp(events[i].event, ctl->arguments[0]) == 0;
+            return is_undone ? REPEAT_UNDONE : is_same ? REPEAT_SENT : REPEAT_REUSED;
         }
     }
-    bool is_found = earlier != NULL;
-    if (is_found && is_undone) {
+    /* In a real run, the event may be newer than this history: the client retries requests. */
+    return ctl->dry_run && count > 0 ? REPEAT_NONE : REPEAT_UNKNOWN;
+}
+
+/* Returns true if the order's history has the request id, and the order is counted. */
+static bool
+count_repeat(struct transitions *all, const struct selected_order *order, enum repeat repeat)
+{
+    if (repeat == REPEAT_UNKNOWN) {
+        struct qo_request request = make_history_request(order);
+        struct qo_result *result = bulk_call(all->ctl, &request);
+        if (qo_result_code(result) != QO_CODE_NOT_FOUND) {
+            all->status = ctl_check_result(all->ctl, result);
+        }
+        repeat = find_repeat(all->ctl, order, result);
+        qo_result_free(result);
+    }
+    if (repeat == REPEAT_UNDONE) {
         skip_order(all, order, &undone);
-    } else if (is_found && earlier->version == order->version + 1 &&
-               strcmp(earlier->event, ctl->arguments[0]) == 0) {
+    } else if (repeat == REPEAT_SENT) {
         all->already_sent++;
-    } else if (is_found) {
+    } else if (repeat == REPEAT_REUSED) {
         skip_order(all, order, &(struct qo_failure){.code = QO_CODE_REQUEST_ID_REUSED});
     }
-    qo_result_free(result);
-    return is_found;
+    return repeat != REPEAT_UNKNOWN && repeat != REPEAT_NONE;
 }
 
 /* Roles can differ between orders, whereas a missing right would reject them all. */
@@ -159,13 +183,14 @@ concerns_one_order(const struct qo_result *result)
 }
 
 static void
-count_outcome(struct transitions *all, const struct selected_order *order,
+count_outcome(struct transitions *all, const struct sent_order *sent,
               const struct qo_result *result)
 {
+    const struct selected_order *order = &sent->order;
     struct ctl *ctl = all->ctl;
     const struct qo_receipt *receipt = qo_result_receipt(result);
     bool may_repeat = ctl->dry_run ? ctl->request_id != NULL : receipt != NULL && receipt->replayed;
-    if (may_repeat && all->status == EXIT_OK && count_repeat(all, order)) {
+    if (may_repeat && all->status == EXIT_OK && count_repeat(all, order, sent->repeat)) {
         return;
     }
     if (qo_result_outcome(result) == QO_OUTCOME_OK) {
@@ -185,14 +210,20 @@ count_finished(const struct transitions *all)
 }
 
 static void
-finish_transition(void *context, void *order, const struct qo_result *result)
+finish_transition(void *context, void *item, const struct qo_result *result)
 {
     struct transitions *all = context;
-    count_outcome(all, order, result);
+    struct sent_order *sent = item;
+    if (sent->awaits_history) {
+        sent->awaits_history = false;
+        sent->repeat = find_repeat(all->ctl, &sent->order, result);
+        return;
+    }
+    count_outcome(all, sent, result);
     bulk_progress(&all->progress_us, "%llu of %llu orders, %llu skipped",
                   (unsigned long long)count_finished(all), (unsigned long long)all->selection.count,
                   (unsigned long long)all->skips.count);
-    mem_free(order);
+    mem_free(sent);
 }
 
 /* -- Output ---------------------------------------------------------------------------------- */
@@ -261,11 +292,16 @@ print_summary(struct transitions *all)
 /* -- The command ----------------------------------------------------------------------------- */
 
 static void
-send_transition(struct transitions *all, const struct selected_order *order)
+send_transition(struct transitions *all, const struct selected_order *order, bool has_changed)
 {
     const struct ctl *ctl = all->ctl;
-    struct selected_order *copy = mem_alloc(sizeof *copy);
-    *copy = *order;
+    struct sent_order *copy = mem_alloc(sizeof *copy);
+    *copy = (struct sent_order){
+        .order = *order, .awaits_history = ctl->dry_run ? ctl->request_id != NULL : has_changed};
+    if (copy->awaits_history) {
+        struct qo_request request = make_history_request(order);
+        bulk_send(&all->window, &request, copy);
+    }
     if (ctl->dry_run) {
         struct qo_request *request =
             preview_make_request(ctl, order->id, ctl->arguments[0], order->version);
@@ -302,7 +338,7 @@ send_unless_replaced(void *context, void *item, const struct qo_result *result)
     if (count > 0 && order->created_at_us != 0 && current->created_at_us != order->created_at_us) {
         skip_order(all, order, &(struct qo_failure){.code = QO_CODE_VERSION_CONFLICT});
     } else if (all->status == EXIT_OK) {
-        send_transition(all, order);
+        send_transition(all, order, count > 0 && current->version != order->version);
     }
     mem_free(order);
 }

@@ -53,13 +53,15 @@ print_integer(struct buf *out, int64_t value)
 
 /* Spells the exponent as jansson does: 1e15 and 1e-5. */
 static void
-print_real(struct buf *out, double value)
+print_real(struct printer *printer, double value)
 {
+    struct buf *out = printer->out;
     char text[2 * DIGITS_MAX];
     int digits = DBL_DIG;
     do {
         (void)snprintf(text, sizeof text, "%.*g", digits++, value);
     } while (digits <= DBL_DECIMAL_DIG && strtod(text, NULL) != value);
+    printer->is_exact &= digits == DBL_DIG + 1 || !printer->options.matches_json_print;
     size_t size = strcspn(text, "e");
     buf_append(out, text, size);
     if (text[size] == 'e') {
@@ -86,6 +88,7 @@ print_character(struct printer *printer, struct bytes text, size_t *at)
         printer->is_exact = false;
         print_raw(printer->out, "\\ufffd");
     } else if (is_hidden && (character < 0x80 || !printer->options.escapes_only_ascii)) {
+        printer->is_exact &= character >= ' ' || !printer->options.matches_json_print;
         text_put_json_escape(printer->out, character);
     } else {
         buf_append(printer->out, text.data + begin, *at - begin);
@@ -167,9 +170,9 @@ print_value(struct printer *printer, const struct time_key *key)
         printer->levels[printer->depth++] =
             (struct level){.is_map = is_map, .is_empty = true, .left = token.count, .key = key};
     } else if (token.kind == WIRE_UNSIGNED) { /* Few parsers accept it as an integer. */
-        print_real(out, (double)token.natural);
+        print_real(printer, (double)token.natural);
     } else if (token.kind == WIRE_FLOAT && isfinite(token.number)) {
-        print_real(out, token.number);
+        print_real(printer, token.number);
     } else {
         printer->reader = before;
         (void)wire_skip(&printer->reader, NULL);

@@ -73,6 +73,10 @@ uint32_t
 text_next(struct bytes text, size_t *at, bool *hidden_out)
 {
     size_t begin = *at;
+    if (text.data[begin] >= ' ' && text.data[begin] <= '~') { /* Most need no search of ranges. */
+        *hidden_out = false;
+        return text.data[(*at)++];
+    }
     uint32_t character = decode_utf8(text, at);
     bool joiner = character == 0x200c || character == 0x200d;
     *hidden_out = character == UINT32_MAX || is_control(character) || is_invisible(character) ||

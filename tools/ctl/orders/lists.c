@@ -16,6 +16,31 @@
 
 /* -- order list ------------------------------------------------------------------------------ */
 
+static void
+print_page(struct filters *filters, struct pages *pages, const struct qo_result *result)
+{
+    json_t *cursor = json_text(qo_result_page(result)->cursor);
+    if (filters->ctl->format != FORMAT_JSONL) {
+        json_t *rows = orders_rows(filters->ctl, result);
+        range_fill_column(&filters->range, rows);
+        pages_add(pages, rows, cursor);
+        return;
+    }
+    size_t count = 0;
+    const struct qo_order *orders = qo_result_orders(result, &count);
+    struct buf lines = {0};
+    for (size_t i = 0; i < count; i++) {
+        append_order_json(&lines, &orders[i]);
+        buf_put_u8(&lines, '\n');
+    }
+    if (count > 0) {
+        (void)fwrite(lines.data, 1, lines.size, stdout);
+    }
+    buf_free(&lines);
+    pages->count += count;
+    pages_add(pages, json_array(), cursor);
+}
+
 /* With --all, prints all pages; otherwise only the first page that has orders. With --match, an
  * empty page can be followed by pages with orders. */
 static int
@@ -33,24 +58,18 @@ print_pages(struct filters *filters)
     for (bool more = true; more && status == EXIT_OK;) {
         struct qo_result *result = filters_fetch(filters);
         status = ctl_check_result(ctl, result);
-        more = false;
+        const char *cursor = status == EXIT_OK ? qo_result_page(result)->cursor : NULL;
+        size_t count = 0;
+        (void)qo_result_orders(result, &count);
+        if (status == EXIT_OK && cursor == NULL && pages.count + count == 0) {
+            status = filters_check_state(ctl);
+        }
         if (status == EXIT_OK) {
-            const char *cursor = qo_result_page(result)->cursor;
-            json_t *rows = orders_rows(ctl, result);
-            more = cursor != NULL && (all || json_array_size(rows) == 0);
-            if (cursor == NULL && pages.count == 0 && json_array_size(rows) == 0) {
-                status = filters_check_state(ctl);
-            }
-            if (status != EXIT_OK) {
-                json_decref(rows);
-                qo_result_free(result);
-                break;
-            }
-            if (more) {
-                filters_continue(filters, cursor);
-            }
-            range_fill_column(&filters->range, rows);
-            pages_add(&pages, rows, json_text(cursor));
+            print_page(filters, &pages, result);
+        }
+        more = cursor != NULL && (all || count == 0);
+        if (more) {
+            filters_continue(filters, cursor);
         }
         qo_result_free(result);
     }

@@ -39,6 +39,9 @@ struct print_options {
     struct buf *offsets;
     const char *omitted;     /* A key of the outermost map that is not written. May be NULL. */
     bool escapes_only_ascii; /* Other characters stay UTF-8, even if they are invisible. */
+    /* Also return false if json_print() would spell a value differently: a real with more than 15
+     * digits, or a control character. */
+    bool matches_json_print;
 };
 
 /* Appends one object. Returns false if it is malformed, is nested too deeply, or has a value that

@@ -9,15 +9,7 @@
 #include "tools/json.h"
 #include "tools/results.h"
 
-static json_t *
-add_number(json_t **table, struct bytes key, json_int_t value)
-{
-    json_t *number = json_integer(value);
-    *table = *table != NULL ? *table : json_object();
-    int error = json_object_setn_new_nocheck(*table, (const char *)key.data, key.size, number);
-    QO_ASSERT(error == 0);
-    return number;
-}
+static const json_int_t units_unread = INT64_MIN;
 
 bool
 ledger_has_undone(const struct ledger *ledger, uint64_t seq)
@@ -25,9 +17,10 @@ ledger_has_undone(const struct ledger *ledger, uint64_t seq)
     return bitmap_has(&ledger->undone, seq);
 }
 
-static int
-read_available(struct ctl *ctl, struct bytes machine, const struct claim_change *claim,
-               struct arena *arena, json_int_t *units_out)
+/* -- Free units ------------------------------------------------------------------------------- */
+
+static struct qo_request *
+make_units_request(struct bytes machine, const struct claim_change *claim, struct arena *arena)
 {
     const bool is_unique = claim->type == CLAIM_UNIQUE;
     struct qo_request *request =
@@ -41,36 +34,125 @@ read_available(struct ctl *ctl, struct bytes machine, const struct claim_change 
         const char *name = undo_string(arena, claim->name);
         (void)qo_request_set_texts(request, "names", &name, 1);
     }
-    struct qo_result *result = bulk_call(ctl, request);
-    int status = ctl_check_result(ctl, result);
-    json_t *list = json_of_key(result, is_unique ? "orders" : "resources");
-    const json_t *first = json_array_get(list, 0);
-    *units_out = is_unique ? first == NULL
-                           : json_integer_at(first, "capacity") - json_integer_at(first, "held");
-    json_decref(list);
-    qo_result_free(result);
-    qo_request_free(request);
-    return status;
+    return request;
 }
 
-/* Returns the claim's number in `available`. */
+/* Stores the result of such a request in `number`. Clears `*is_ok` after a failure. */
+static void
+set_units(void *is_ok, void *number, const struct qo_result *result)
+{
+    size_t holders = 0;
+    json_t *resources = json_of_key(result, "resources");
+    const json_t *first = json_array_get(resources, 0);
+    (void)qo_result_orders(result, &holders);
+    if (qo_result_outcome(result) != QO_OUTCOME_OK) {
+        *(bool *)is_ok = false;
+    } else if (json_is_array(resources)) {
+        (void)json_integer_set(number,
+                               json_integer_at(first, "capacity") - json_integer_at(first, "held"));
+    } else {
+        (void)json_integer_set(number, holders == 0);
+    }
+    json_decref(resources);
+}
+
+/* Returns the claim's number in `available`. A new one is units_unread. */
 static json_t *
-find_available(struct ledger *ledger, struct bytes machine, const struct claim_change *claim,
-               struct arena *arena, int *status)
+find_number(struct ledger *ledger, struct bytes machine, const struct claim_change *claim)
 {
     struct buf key = {0};
     buf_put_bytes8(&key, claim->type == CLAIM_UNIQUE ? machine : BYTES_NONE);
     buf_put_bytes8(&key, claim->kind);
     buf_append(&key, claim->name.data, claim->name.size);
+    ledger->available = ledger->available != NULL ? ledger->available : json_object();
     json_t *number = json_object_getn(ledger->available, (const char *)key.data, key.size);
-    if (number == NULL && *status == EXIT_OK) {
-        json_int_t units = 0;
-        *status = read_available(ledger->ctl, machine, claim, arena, &units);
-        number = add_number(&ledger->available, buf_bytes(&key), units);
+    if (number == NULL) {
+        number = json_integer(units_unread);
+        int error = json_object_setn_new_nocheck(ledger->available, (const char *)key.data,
+                                                 key.size, number);
+        QO_ASSERT(error == 0);
     }
     buf_free(&key);
     return number;
 }
+
+static json_t *
+find_available(struct ledger *ledger, struct bytes machine, const struct claim_change *claim,
+               struct arena *arena, int *status)
+{
+    json_t *number = find_number(ledger, machine, claim);
+    if (json_integer_value(number) == units_unread && *status == EXIT_OK) {
+        bool is_ok = true;
+        struct qo_request *request = make_units_request(machine, claim, arena);
+        struct qo_result *result = bulk_call(ledger->ctl, request);
+        *status = ctl_check_result(ledger->ctl, result);
+        set_units(&is_ok, number, result);
+        qo_result_free(result);
+        qo_request_free(request);
+    }
+    return number;
+}
+
+/* Returns the claims that the event's undo has if it changes only the state. */
+static struct claims
+guess_claims(struct planner *planner, const struct wire_event *event)
+{
+    struct arena *arena = &planner->timelines->arena;
+    const struct timeline *timeline = timelines_get(planner->timelines, event->id);
+    if (timeline->count == 0 || !bytes_equal(timeline->events->machine, event->machine) ||
+        timeline->events->machine_version != event->machine_version) {
+        return (struct claims){0};
+    }
+    const struct machine *machine = machine_cache_get(
+        &planner->machines, undo_string(arena, event->machine), event->machine_version);
+    const bool is_creation = event->version == 1;
+    const int32_t to = machine != NULL ? machine_state_find(machine, event->to) : -1;
+    const int32_t from = to < 0 || is_creation ? to : machine_state_find(machine, event->from);
+    if (from < 0) {
+        return (struct claims){0};
+    }
+    const struct order_side present = {machine, (uint16_t)to, timeline->attributes};
+    const struct order_side target = {machine, (uint16_t)from,
+                                      is_creation ? BYTES_NONE : timeline->attributes};
+    return claims_between(present, target, arena);
+}
+
+static void
+prefetch_event(struct ledger *ledger, struct planner *planner, struct bulk_window *window,
+               const struct wire_event *event)
+{
+    struct arena *arena = &planner->timelines->arena;
+    const struct arena_mark mark = arena_mark(arena);
+    const struct claims claims = guess_claims(planner, event);
+    for (uint32_t i = 0; i < claims.count; i++) {
+        const size_t known = json_object_size(ledger->available);
+        json_t *number = find_number(ledger, event->machine, &claims.items[i]);
+        if (json_object_size(ledger->available) > known) {
+            struct qo_request *request =
+                make_units_request(event->machine, &claims.items[i], arena);
+            bulk_send(window, request, number);
+            qo_request_free(request);
+        }
+    }
+    arena_rewind(arena, mark);
+}
+
+void
+ledger_prefetch(struct ledger *ledger, struct planner *planner, struct step *const *steps,
+                uint32_t count)
+{
+    bool is_ok = true;
+    struct bulk_window window = {.ctl = ledger->ctl, .finish = set_units, .context = &is_ok};
+    for (uint32_t i = 0; i < count && is_ok; i++) {
+        const bool is_planned = steps[i]->status == STEP_OPEN && !steps[i]->has_no_actor;
+        for (uint32_t k = 0; is_planned && k < steps[i]->count; k++) {
+            prefetch_event(ledger, planner, &window, &steps[i]->events[k]);
+        }
+    }
+    bulk_drain(&window);
+}
+
+/* -- Steps ------------------------------------------------------------------------------------ */
 
 void
 ledger_defer(struct step *step, enum qo_code code, const char *id, const char *subject)

@@ -18,6 +18,10 @@ struct ledger {
     struct bitmap undone; /* The seqs of the undone events. */
 };
 
+/* Reads together the free units that the steps will probably need. Their timelines must be loaded.
+ * ledger_execute() reads any others one by one, and reports failures. */
+void ledger_prefetch(struct ledger *ledger, struct planner *planner, struct step *const *steps,
+                     uint32_t count);
 /* Executes the plan, or skips its step. Returns the exit status. */
 int ledger_execute(struct ledger *ledger, const struct undo_plan *plan);
 bool ledger_has_undone(const struct ledger *ledger, uint64_t seq);

@@ -24,6 +24,17 @@ set_newest(json_t *index, struct bytes id, uint32_t position)
     QO_ASSERT(error == 0);
 }
 
+bool
+lookahead_may_be_erased(const struct lookahead *lookahead, const struct step *step)
+{
+    for (uint32_t i = 0; i < step->count; i++) {
+        if (bitmap_has(&lookahead->erased, hash_xxh64(step->events[i].id) % ORDER_HASHES)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const struct effect_refusal *
 lookahead_find_refusal(struct lookahead *lookahead, struct bytes id, uint64_t seq)
 {
@@ -154,6 +165,9 @@ report_late_refusal(struct lookahead *lookahead, const struct wire_event *undo)
 static int
 examine_event(struct lookahead *lookahead, const struct wire_event *event)
 {
+    if (event_is_erasure(event)) {
+        bitmap_add(&lookahead->erased, hash_xxh64(event->id) % ORDER_HASHES);
+    }
     if (event->undoes != 0) {
         lookahead_mark_undone(lookahead, event->id, event->undoes);
         report_late_refusal(lookahead, event);
@@ -198,6 +212,7 @@ lookahead_free(struct lookahead *lookahead)
     scan_close(&lookahead->feed);
     bitmap_free(&lookahead->selected);
     bitmap_free(&lookahead->orders);
+    bitmap_free(&lookahead->erased);
     mem_free(lookahead->refusals);
     json_decref(lookahead->by_receiver);
     json_decref(lookahead->by_sender);

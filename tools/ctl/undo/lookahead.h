@@ -1,8 +1,10 @@
 /*
  * lookahead: reads the feed from the first selected step to its end, and finds the optional effects
- * that the steps' orders have refused. The orders' own histories do not show these.
+ * that the steps' orders have refused. The orders' own histories do not show these. It also notes
+ * the erased orders, whose events have lost their actors.
  *
- * Thread: main. Memory: the refusals, and a bit for each event near a selected one.
+ * Thread: main. Memory: the refusals, a bit for each event near a selected one, and two sets of
+ * hashes of limited size.
  */
 #ifndef CTL_UNDO_LOOKAHEAD_H
 #define CTL_UNDO_LOOKAHEAD_H
@@ -26,6 +28,7 @@ struct lookahead {
     struct feed_scan feed;
     struct bitmap selected; /* The seqs of the selected events and their effects. */
     struct bitmap orders;   /* Hashes of their order ids. A collision only costs memory. */
+    struct bitmap erased;   /* Hashes of the ids of erased orders. A collision only costs time. */
     struct effect_refusal *refusals;
     uint32_t count, capacity;
     json_t *by_receiver, *by_sender; /* {order id: the position of its newest refusal} */
@@ -39,6 +42,8 @@ void lookahead_start(struct lookahead *lookahead, const struct feed_scan *scan,
                      struct machine_cache *machines, uint64_t from_seq);
 /* Reads up to the current end of the feed. Returns the exit status. */
 int lookahead_catch_up(struct lookahead *lookahead);
+/* Returns false if none of the step's orders was erased before the last lookahead_catch_up(). */
+bool lookahead_may_be_erased(const struct lookahead *lookahead, const struct step *step);
 /* Returns the order's newest refusal after `seq` whose cause is not undone, or NULL. */
 const struct effect_refusal *lookahead_find_refusal(struct lookahead *lookahead, struct bytes id,
                                                     uint64_t seq);

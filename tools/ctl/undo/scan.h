@@ -21,7 +21,10 @@ struct feed_scan {
     bool is_truncated; /* Retention may have removed events after --since. */
     int64_t printed_us;
     struct qo_result *page;
-    size_t index;       /* The position of `next_seq` in the page. */
+    size_t index; /* The position of `next_seq` in the page. */
+    /* The last decoded event. It points into `page`. */
+    struct wire_event peeked;
+    struct bytes peeked_encoded;
     struct buf encoded; /* The step that is being read. */
 };
 

@@ -243,7 +243,8 @@ prefetch_histories(struct timelines *timelines)
     for (uint32_t i = 0; i < timelines->count && timelines->status == EXIT_OK; i++) {
         struct timeline *timeline = &timelines->all[i];
         if (timeline->count < timeline->loaded_version &&
-            (timeline->count == 0 || attributes_count(timeline->events->attributes) > 0)) {
+            (timeline->count == 0 || attributes_count(timeline->events->attributes) > 0 ||
+             bytes_equal(timeline->events->event, bytes_text("@amend")))) {
             struct qo_request request = history_request(timeline);
             bulk_send(&window, &request, timeline);
         }
@@ -259,7 +260,7 @@ timelines_load(struct timelines *timelines, struct step *const *steps, uint32_t 
     memset(timelines->slots, 0, sizeof timelines->slots);
     timelines->count = 0;
     for (uint32_t i = 0; i < count; i++) {
-        for (uint32_t k = 0; k < steps[i]->count; k++) {
+        for (uint32_t k = 0; k < steps[i]->count && steps[i]->status == STEP_OPEN; k++) {
             const struct wire_event *event = &steps[i]->events[k];
             struct timeline *timeline = timelines_get(timelines, event->id);
             if (timeline->newest == NULL || timeline->newest->seq < event->seq) {

@@ -46,7 +46,7 @@ struct timelines {
     struct timeline all[TIMELINES_MAX], *slots[TIMELINE_SLOTS];
 };
 
-/* Reads the orders of the steps. Returns `status`. */
+/* Reads the orders of the open steps. Returns `status`. */
 int timelines_load(struct timelines *timelines, struct step *const *steps, uint32_t count);
 struct timeline *timelines_get(struct timelines *timelines, struct bytes id);
 void timelines_free(struct timelines *timelines);

@@ -226,13 +226,29 @@ fill_chunk(struct undo_run *run)
     return count;
 }
 
+/* Decides most steps without an actor, so that their orders and histories need not be read. */
+static void
+exclude_without_actor(struct undo_run *run, uint32_t first, uint32_t end)
+{
+    for (uint32_t i = first; i < end; i++) {
+        struct step *step = run->chunk[i];
+        if (step->has_no_actor && !lookahead_may_be_erased(&run->lookahead, step)) {
+            step->status = STEP_WITHOUT_ACTOR;
+        }
+    }
+}
+
 static void
 undo_chunk(struct undo_run *run, uint32_t count)
 {
     for (uint32_t next = 0; next < count && run->status == EXIT_OK;) {
         run->status = lookahead_catch_up(&run->lookahead);
         if (run->status == EXIT_OK) {
+            exclude_without_actor(run, next, count);
             run->status = timelines_load(&run->timelines, run->chunk + next, count - next);
+        }
+        if (run->status == EXIT_OK && (run->ctl->dry_run || is_searching(run))) {
+            ledger_prefetch(&run->ledger, &run->planner, run->chunk + next, count - next);
         }
         if (run->status == EXIT_OK) {
             run->status = read_clock(run->ctl, run->has_manual_clock, &run->planner.now_us);

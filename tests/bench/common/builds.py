@@ -1,6 +1,5 @@
 """Builds a commit and runs a cluster of it, for the benchmarks that compare."""
 
-import ctypes
 import json
 import os
 import pathlib
@@ -8,7 +7,6 @@ import shlex
 import shutil
 import subprocess
 import sys
-import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 AREA = ROOT / "run" / "compare"
@@ -25,6 +23,7 @@ class Build:
         self.directory = directory or tree / "build" / "release"
         self.data = data / f"cluster-{name}"
         self.base_port = base_port
+        self.addresses = [f"127.0.0.1:{base_port + node}" for node in (1, 2, 3)]
         # With a separate QUORDER_POINTER file, the default cluster of cluster/local stays the same.
         self.environment = {**os.environ, "QUORDER_POINTER": str(AREA / f"{name}.pointer"),
                             "QUORDER_BUILD": str(self.directory)}
@@ -58,8 +57,7 @@ class Build:
 
     def bench(self, tools, seconds, load):
         """Returns the command that runs the quorder-bench of the build `tools` against this cluster."""
-        endpoints = ",".join(f"127.0.0.1:{self.base_port + node}" for node in (1, 2, 3))
-        return [tools.directory / "tools" / "bench" / "quorder-bench", "--endpoints", endpoints,
+        return [tools.directory / "tools/bench/quorder-bench", "--endpoints", ",".join(self.addresses),
                 "--data", self.data, "--quiet", "--output", "json", "--warmup", str(WARMUP_S),
                 "--seconds", str(seconds), *load]
 
@@ -71,6 +69,10 @@ class Build:
             sys.exit(f"{PROGRAM}: `quorder-bench {shlex.join(load)}` failed on {self.data}: "
                      f"exit status {run.returncode}, errors {result.get('errors_by_code')}")
         return result
+
+
+def absolute(name: str) -> pathlib.Path:
+    return pathlib.Path(name).resolve()
 
 
 def unpack(commit):
@@ -85,11 +87,3 @@ def unpack(commit):
     command = f"git archive {name} | tar -x -C {shlex.quote(str(tree))}"
     subprocess.run(["bash", "-o", "pipefail", "-c", command], cwd=ROOT, check=True)
     return name, tree
-
-
-def cpu_seconds(pid):
-    """Returns the CPU time of all threads of a process. /proc would round it to 10 ms."""
-    clock = ctypes.c_int()
-    if error := ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)):
-        raise OSError(error, os.strerror(error))
-    return time.clock_gettime(clock.value)

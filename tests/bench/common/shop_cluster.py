@@ -34,10 +34,12 @@ events: {end: {from: A, to: B}}
 """
 
 
-def metric(address, name):
-    """Returns the sum of a node's samples of a metric."""
-    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with direct.open(f"http://{address}/metrics", timeout=60) as page:
+def metric(address, name, tls=None, token=None):
+    """Returns the sum of a node's samples of a metric. `tls` is an ssl.SSLContext."""
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}),
+                                         urllib.request.HTTPSHandler(context=tls))
+    direct.addheaders = [("Authorization", f"Bearer {token}")] if token else []
+    with direct.open(f"{'https' if tls else 'http'}://{address}/metrics", timeout=60) as page:
         return sum(map(float, re.findall(rf"^{name}(?:{{.*}})? (\S+)$", page.read().decode(), re.M)))
 
 

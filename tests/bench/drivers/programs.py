@@ -12,7 +12,8 @@ import sys
 import time
 from typing import Callable, NamedTuple
 
-from common.builds import PROGRAM, cpu_seconds
+from common.builds import PROGRAM
+from common.usage import cpu_seconds
 from harness import BUILD, ROOT, jvm
 
 HERE = pathlib.Path(__file__).resolve().parent

@@ -1,6 +1,5 @@
 """Runs PostgreSQL with two standbys on 127.0.0.1, and loads it with pgbench."""
 
-import contextlib
 import os
 import pathlib
 import pwd
@@ -14,11 +13,11 @@ import tempfile
 import time
 
 from common.builds import PROGRAM, ROOT, WARMUP_S
+from common.usage import tree_seconds
 
 HERE = pathlib.Path(__file__).resolve().parent
 STANDBYS = ("standby1", "standby2")
 START_S = 60
-READ_ATTEMPTS = 1000
 CONNECT_S = 3  # Events that were due while the clients connected do not count.
 
 # A commit waits until the primary and one of the two standbys have synced it. That is a majority of
@@ -52,12 +51,6 @@ def find_programs():
     return newest.parent
 
 
-def cpu_ticks(pid):
-    """Returns the CPU time of a process, and of its children that have ended."""
-    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    return sum(map(int, fields[11:15]))
-
-
 class Postgres:
     """A primary on `port` and its standbys on the next two ports. Their data is in a temporary
     directory in `parent`."""
@@ -66,7 +59,6 @@ class Postgres:
         self.programs = programs or find_programs()
         self.port = port
         self.runs = 0
-        self.cpu_seconds_after_load = 0.0  # Of the primary, in the last log_events(), before its check.
         self.started = []
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="postgres-", dir=parent))
         self.environment = {"PATH": os.environ["PATH"], "PGHOST": "127.0.0.1", "PGPORT": str(port),
@@ -96,6 +88,10 @@ class Postgres:
                  "-o", f"-p {port} -c cluster_name={name}")
         self.started.append(name)
 
+    def configure(self, primary):
+        with open(primary / "postgresql.conf", "a", encoding="utf-8") as file:
+            file.write(SETTINGS)
+
     def start(self, replication_port=None):
         """The standbys connect to `replication_port`, if that is a proxy in front of the primary."""
         password = self.directory / "password"
@@ -103,8 +99,7 @@ class Postgres:
         password.chmod(0o644)  # Only its owner can enter the directory.
         self.run("initdb", "-D", "primary", "-U", "shop", "--auth=scram-sha-256", "--locale=C",
                  "--encoding=UTF8", f"--pwfile={password}")
-        with open(self.directory / "primary" / "postgresql.conf", "a", encoding="utf-8") as file:
-            file.write(SETTINGS)
+        self.configure(self.directory / "primary")
         self.start_server("primary", self.port)
         for number, name in enumerate(STANDBYS, 1):
             self.run("pg_basebackup", "-D", name, "--write-recovery-conf", "--checkpoint=fast",
@@ -119,15 +114,11 @@ class Postgres:
     def version(self):
         return self.query("SHOW server_version")
 
-    def primary_cpu_seconds(self):
-        """Returns the CPU time of all the primary's processes, including those that have ended."""
-        postmaster = (self.directory / "primary" / "postmaster.pid").read_text().split()[0]
-        children = pathlib.Path(f"/proc/{postmaster}/task/{postmaster}/children")
-        for _ in range(READ_ATTEMPTS):  # The time of a child that ends meanwhile moves to the postmaster.
-            pids = children.read_text().split()
-            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-                return sum(map(cpu_ticks, [postmaster, *pids])) / os.sysconf("SC_CLK_TCK")
-        sys.exit(f"{PROGRAM}: the processes of PostgreSQL keep changing")
+    def usage(self):
+        """Returns the CPU seconds of the servers, with their processes that have ended."""
+        files = [self.directory / name / "postmaster.pid" for name in self.started]
+        primary, *standbys = (tree_seconds(int(file.read_text().split()[0])) for file in files)
+        return {"primary": primary, "both standbys": sum(standbys)}
 
     def fill_for_reads(self):
         self.query("SELECT step('read-' || n, 0, n, 100, 400, 700) FROM generate_series(0, 999) AS n; "
@@ -148,14 +139,15 @@ class Postgres:
         if self.query("SET enable_seqscan = on; SELECT stock_is_correct()") != "t":
             sys.exit(f"{PROGRAM}: the stock in PostgreSQL does not match its orders")
 
-    def log_events(self, seconds, clients, *options):
-        """Runs a load. Then yields, for each event, the Unix time when it was due and its latency in ms."""
+    def log_events(self, seconds, clients, *options, after_load=lambda: None):
+        """Runs a load, calls `after_load`, and checks the stock. Then yields, for each event, the Unix time
+        when it was due and its latency in ms."""
         with self.start_pgbench(clients, f"--time={CONNECT_S + seconds}", *options, "--log",
                                 f"--log-prefix={self.directory}/times") as pgbench:
             output = pgbench.stdout.read()
         if pgbench.returncode != 0:
             sys.exit(f"{PROGRAM}: pgbench failed:\n{output}")
-        self.cpu_seconds_after_load = self.primary_cpu_seconds()
+        after_load()
         self.check_stock()
         with open(self.directory / f"times.{pgbench.pid}", encoding="ascii") as log:
             for line in log:

@@ -10,7 +10,7 @@ import math
 from collections.abc import Iterator
 
 import quorder
-from common.builds import cpu_seconds
+from common.usage import cpu_seconds
 from harness import Cluster
 from queueing.common import TAKE, Row, connect, count_orders, expect, fill, log_index, new_cluster, scan
 

@@ -7,8 +7,9 @@ import time
 from typing import Any, NamedTuple
 
 import harness
-from common.builds import PROGRAM, cpu_seconds
+from common.builds import PROGRAM
 from common.shop_cluster import Cluster, metric
+from common.usage import cpu_seconds
 
 TIMEOUT_MS = 60_000  # The highest that the protocol allows.
 STALL_SECONDS_MAX = 600  # The benchmark fails if a write takes longer, including its retries.

@@ -20,7 +20,7 @@ from collections.abc import AsyncIterator, Callable, Coroutine, Sequence
 from typing import Any, NamedTuple
 
 import quorder
-from common.builds import cpu_seconds
+from common.usage import cpu_seconds
 from harness import Cluster
 from queueing.common import Row, new_cluster
 

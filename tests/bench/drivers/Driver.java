@@ -1,5 +1,6 @@
 import com.google.gson.Gson;
 import io.quorder.QuorderClient;
+import io.quorder.ReadOptions;
 import io.quorder.WriteOptions;
 import java.sql.DriverManager;
 import java.sql.PreparedStatement;
@@ -33,7 +34,7 @@ public final class Driver {
     void step(String id, int step, int[] basket) throws Exception;
 
     /** Returns the customer and the city. */
-    List<Object> read(String id) throws Exception;
+    List<Object> read(String id, boolean isLocal) throws Exception;
   }
 
   private record Quorder(QuorderClient client) implements Store {
@@ -65,8 +66,9 @@ public final class Driver {
     }
 
     @Override
-    public List<Object> read(String id) {
-      var attributes = client.get(id).attributes();
+    public List<Object> read(String id, boolean isLocal) {
+      var order = isLocal ? client.get(id, new ReadOptions().local()) : client.get(id);
+      var attributes = order.attributes();
       var address = (Map<?, ?>) attributes.get("address");
       return List.of(attributes.get("customer_id"), address.get("city"));
     }
@@ -110,7 +112,7 @@ public final class Driver {
     }
 
     @Override
-    public List<Object> read(String id) throws Exception {
+    public List<Object> read(String id, boolean isLocal) throws Exception {
       var statements = pool.take();
       statements.read.setString(1, id);
       try (var row = statements.read.executeQuery()) {
@@ -142,9 +144,10 @@ public final class Driver {
   /** Reads one order, or plays the life of one. Returns the number of calls. */
   private static int play(Store store, String workload) throws Exception {
     var random = ThreadLocalRandom.current();
-    if (workload.equals("reads")) {
+    if (!workload.equals("events")) {
       int number = random.nextInt(READ_ORDERS);
-      expect(store.read("read-" + number), List.of("c-" + number, "Sampletown"));
+      var found = store.read("read-" + number, workload.equals("local-reads"));
+      expect(found, List.of("c-" + number, "Sampletown"));
       return 1;
     }
     var id = new UUID(random.nextLong(), random.nextLong()).toString();

@@ -64,7 +64,7 @@ func (o order) attributes(step int) quorder.Attributes {
 
 type store interface {
 	step(o order, step int)
-	read(id string) (customer, city string)
+	read(id string, isLocal bool) (customer, city string)
 }
 
 type library struct{ *quorder.Client }
@@ -78,7 +78,10 @@ func (q library) step(o order, step int) {
 	expect(must(q.Send(ctx, o.id, events[step], o.attributes(step), version)).To, states[step])
 }
 
-func (q library) read(id string) (customer, city string) {
+func (q library) read(id string, isLocal bool) (customer, city string) {
+	if isLocal {
+		return customerAndCity(must(q.Get(ctx, id, quorder.WithLocalRead())).Attributes)
+	}
 	return customerAndCity(must(q.Get(ctx, id)).Attributes)
 }
 
@@ -118,7 +121,10 @@ func (g gateway) step(o order, step int) {
 	expect(decode(response).To, states[step])
 }
 
-func (g gateway) read(id string) (customer, city string) {
+func (g gateway) read(id string, isLocal bool) (customer, city string) {
+	if isLocal {
+		id += "?consistency=local"
+	}
 	return customerAndCity(decode(must(g.Get(g.orders + "/" + id))).Attributes)
 }
 
@@ -145,7 +151,7 @@ func (p *postgres) step(o order, step int) {
 	p.pool <- connection
 }
 
-func (p *postgres) read(id string) (customer, city string) {
+func (p *postgres) read(id string, _ bool) (customer, city string) {
 	var row struct {
 		id                          pgtype.UUID
 		state, version, cents       int
@@ -164,9 +170,9 @@ func (p *postgres) read(id string) (customer, city string) {
 
 func callUntil(s store, workload string, end time.Time) (calls int) {
 	for calls == 0 || time.Now().Before(end) {
-		if workload == "reads" {
+		if workload != "events" {
 			number := strconv.Itoa(rand.N(readOrders))
-			customer, city := s.read("read-" + number)
+			customer, city := s.read("read-"+number, workload == "local-reads")
 			expect(customer, "c-"+number)
 			expect(city, "Sampletown")
 			calls++

@@ -30,8 +30,8 @@ class Quorder {
     assert.equal((await this.send(id, step, basket)).to, STATES[step]);
   }
 
-  async read(id) {
-    const { attributes } = await this.client.get(id);
+  async read(id, isLocal) {
+    const { attributes } = await this.client.get(id, isLocal ? { consistency: 'local' } : undefined);
     return [attributes.customer_id, attributes.address.city];
   }
 }
@@ -71,9 +71,9 @@ class Postgres {
 async function callUntil(store, workload, end) {
   let calls = 0;
   do {
-    if (workload === 'reads') {
+    if (workload !== 'events') {
       const number = randomInt(READ_ORDERS);
-      const [customer, city] = await store.read(`read-${number}`);
+      const [customer, city] = await store.read(`read-${number}`, workload === 'local-reads');
       assert(customer === `c-${number}` && city === ADDRESS.city);
       calls++;
     } else {

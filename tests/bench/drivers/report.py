@@ -5,6 +5,8 @@ from typing import NamedTuple
 
 from drivers.programs import Measurement
 
+WORKLOADS = {"events": "shop events", "reads": "linearizable reads",
+             "local-reads": "local reads on the leader"}
 # The chart, in pixels.
 LABEL_WIDTH, PANEL_WIDTH, BAR_WIDTH_MAX = 130, 325, 240
 LEGEND_HEIGHT, TITLE_HEIGHT, ROW_HEIGHT, BAR_HEIGHT = 36, 44, 34, 11
@@ -40,9 +42,9 @@ def rounded(value):
 
 def by_load(rows):
     loads = {}
-    for row in sorted(rows, key=lambda row: (row.workload, -row.callers)):
+    for row in sorted(rows, key=lambda row: (list(WORKLOADS).index(row.workload), -row.callers)):
         callers = "one caller" if row.callers == 1 else f"{row.callers} callers"
-        loads.setdefault((row.workload.replace("events", "shop events"), callers), []).append(row)
+        loads.setdefault((WORKLOADS[row.workload], callers), []).append(row)
     return loads
 
 

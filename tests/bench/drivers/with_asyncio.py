@@ -8,7 +8,7 @@ import time
 
 import asyncpg
 import quorder
-from workload import READ, READ_ORDERS, STATES, STEP, loads, new_order, send_step
+from workload import CONSISTENCIES, READ, READ_ORDERS, STATES, STEP, loads, new_order, send_step
 
 
 class Quorder:
@@ -21,8 +21,8 @@ class Quorder:
     async def step(self, order, step, basket):
         assert (await send_step(self.client, order, step, basket)).to == STATES[step]
 
-    async def read(self, order):
-        attributes = (await self.client.get(order)).attributes
+    async def read(self, order, consistency):
+        attributes = (await self.client.get(order, consistency=consistency)).attributes
         return attributes["customer_id"], attributes["address"]["city"]
 
 
@@ -49,7 +49,7 @@ class Postgres:
     async def step(self, order, step, basket):
         await self.query(STEP, order, step, *basket)
 
-    async def read(self, order):
+    async def read(self, order, _):
         row = await self.query(READ, order)
         return row["customer"], row["address"]["city"]
 
@@ -57,9 +57,10 @@ class Postgres:
 async def call_until(store, workload, end):
     calls = 0
     while calls == 0 or time.monotonic() < end:
-        if workload == "reads":
+        if workload in CONSISTENCIES:
             number = random.randrange(READ_ORDERS)
-            assert await store.read(f"read-{number}") == (f"c-{number}", "Sampletown")
+            found = await store.read(f"read-{number}", CONSISTENCIES[workload])
+            assert found == (f"c-{number}", "Sampletown")
             calls += 1
         else:
             order, basket = new_order()

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import psycopg2
 import quorder
-from workload import READ, READ_ORDERS, STATES, STEP, loads, new_order, send_step
+from workload import CONSISTENCIES, READ, READ_ORDERS, STATES, STEP, loads, new_order, send_step
 
 
 class Quorder:
@@ -21,8 +21,8 @@ class Quorder:
     def step(self, order, step, basket):
         assert send_step(self.client, order, step, basket).to == STATES[step]
 
-    def read(self, order):
-        attributes = self.client.get(order).attributes
+    def read(self, order, consistency):
+        attributes = self.client.get(order, consistency=consistency).attributes
         return attributes["customer_id"], attributes["address"]["city"]
 
 
@@ -51,7 +51,7 @@ class Postgres:
     def step(self, order, step, basket):
         self.query("EXECUTE step(%s, %s, %s, %s, %s, %s)", order, step, *basket)
 
-    def read(self, order):
+    def read(self, order, _):
         row = self.query("EXECUTE read(%s)", order)
         return row[7], row[9]["city"]
 
@@ -59,9 +59,9 @@ class Postgres:
 def call_until(store, workload, end):
     calls = 0
     while calls == 0 or time.monotonic() < end:
-        if workload == "reads":
+        if workload in CONSISTENCIES:
             number = random.randrange(READ_ORDERS)
-            assert store.read(f"read-{number}") == (f"c-{number}", "Sampletown")
+            assert store.read(f"read-{number}", CONSISTENCIES[workload]) == (f"c-{number}", "Sampletown")
             calls += 1
         else:
             order, basket = new_order()

@@ -9,6 +9,7 @@ READ = "SELECT * FROM orders WHERE id = md5($1)::uuid"
 ADDRESS = {"street": "Example Street 12", "city": "Sampletown", "zip": "12345"}
 STATES = ("CREATED", "PAID", "SHIPPED", "DELIVERED")
 READ_ORDERS = 1000
+CONSISTENCIES = {"reads": None, "local-reads": "local"}  # By workload.
 
 
 def loads():

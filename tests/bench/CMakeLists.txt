@@ -17,3 +17,7 @@ set_target_properties(qo_delay PROPERTIES OUTPUT_NAME delay)
 add_library(qo_detour MODULE apart/detour.c)
 target_link_libraries(qo_detour PRIVATE qo_flags)
 set_target_properties(qo_detour PROPERTIES OUTPUT_NAME detour PREFIX "")
+
+add_executable(qo_calls drivers/calls/calls.c)
+target_link_libraries(qo_calls PRIVATE quorder Threads::Threads qo_flags)
+set_target_properties(qo_calls PROPERTIES OUTPUT_NAME calls)

@@ -22,7 +22,8 @@ MISSED_GOAL = 3  # An exit status.
 TINY = {
     "applications": "--rounds 1 --seconds 0.05 --chart {data}.svg",
     "compare": "HEAD --pairs 2 --seconds 1 --load '-c 1 -n 1 --orders 100' --data {data}",
-    "compare-shop": "--build {build} --rounds 1 --seconds 1",
+    "compare-shop": "--build {build} --rounds 1 --seconds 1, "
+                    "--build {build} --rounds 1 --seconds 1 --production",
     "consumers": "",
     "distance": "--build {build} --rounds 1 --seconds 1 --distances 1",
     "explore": "100",
@@ -55,6 +56,7 @@ TINY = {
     "transitions": "HEAD",
     "undo": "1000",
     "webhook-speed": "300",
+    "wide": "--scale 0.01 --rounds 1 --no-warm-up, --against {build} --scale 0.01 --rounds 2 '^get .small'",
 }
 
 

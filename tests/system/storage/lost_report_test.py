@@ -298,7 +298,7 @@ class RemovedOrders(Restoring):
         self.forget("reused")
         self.finish_backup()
         self.restore("--until", until)
-        self.assertIn("Orders of parcel that retention had removed", self.open("--accept-loss").stdout)
+        self.assertIn("orders of parcel that retention had removed", self.open("--accept-loss").stdout)
         self.open("--recreated")
         self.assertEqual((self.has_address("removed"), self.has_address("reused")), (False, True))
 

@@ -169,10 +169,10 @@ note_removals(struct opening *opening)
     for (size_t i = 0; i < json_array_size(machines); i++) {
         json_add(
             opening->notes,
-            json_sprintf("Orders of %s that retention had removed may be back, with their personal "
-                         "data. They are removed again after `timeouts resume`, unless they are "
-                         "live again, or a hold or a longer `keep` covers them. For those, resend "
-                         "the erasure requests that had found no order.",
+            json_sprintf("The restore may have brought back orders of %s that retention had "
+                         "removed. Retention removes them again after `timeouts resume`, except "
+                         "live orders, and those under a hold or a longer `keep`. These keep their "
+                         "personal data, so repeat each erasure request that had found no order.",
                          json_string_value(json_array_get(machines, i))));
     }
 }

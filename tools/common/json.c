@@ -1,12 +1,11 @@
 /* See tools/json.h. Thread: any. */
 #include "tools/json.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/assert.h"
 #include "tools/print.h"
-#include "tools/text.h"
+#include "wire/reader.h"
 #include "wire/writer.h"
 
 json_t *
@@ -48,91 +47,57 @@ json_add(json_t *array, json_t *value)
     QO_ASSERT(failed == 0);
 }
 
-/* Takes a result of json_dumps(), and replaces its control characters and invisible characters by
- * \u escapes. This does not change the JSON value, because these characters occur only inside
- * strings. Takes ownership of `text`. */
-static char *
-json_escape_hidden(char *text)
+/* Returns NULL if JSON cannot express the value. `depth` counts the lists and maps around it. */
+static json_t * /* NOLINTNEXTLINE(misc-no-recursion): at most PRINT_DEPTH_MAX deep. */
+read_tree(struct wire_reader *reader, uint32_t depth)
 {
-    const char *ascii_end = text;
-    while (*ascii_end != '\0' && (uint8_t)*ascii_end < 0x7f) {
-        ascii_end++;
+    struct wire_token token = {.kind = WIRE_EXTENSION};
+    (void)wire_next(reader, &token);
+    switch (token.kind) {
+    case WIRE_NIL:
+        return json_null();
+    case WIRE_BOOLEAN:
+        return json_boolean(token.boolean);
+    case WIRE_INTEGER:
+        return json_integer(token.integer);
+    case WIRE_UNSIGNED:
+        return json_real((double)token.natural);
+    case WIRE_FLOAT:
+        return json_real(token.number);
+    case WIRE_STR:
+    case WIRE_BIN:
+        return json_stringn((const char *)token.bytes.data, token.bytes.size);
+    case WIRE_EXTENSION:
+        return NULL;
+    case WIRE_ARRAY:
+    case WIRE_MAP:
+        break;
     }
-    if (*ascii_end == '\0') { /* The common case needs no copy. */
-        return text;
+    bool is_map = token.kind == WIRE_MAP, is_valid = depth < PRINT_DEPTH_MAX;
+    json_t *tree = is_map ? json_object() : json_array();
+    for (uint32_t i = 0; i < token.count && is_valid; i++) {
+        struct bytes key = is_map ? wire_read_text(reader) : BYTES_NONE;
+        json_t *value = read_tree(reader, depth + 1);
+        is_valid = (is_map ? json_object_setn_new(tree, (const char *)key.data, key.size, value)
+                           : json_array_append_new(tree, value)) == 0 &&
+                   (!is_map || memchr(key.data, '\0', key.size) == NULL);
     }
-    struct bytes bytes = bytes_text(text);
-    struct buf out = {0};
-    for (size_t at = 0; at < bytes.size;) {
-        size_t begin = at;
-        bool hidden = false;
-        uint32_t character = text_next(bytes, &at, &hidden);
-        /* jansson has already escaped the characters below 0x20 in strings. Any that remain are
-         * line breaks between values, and must stay. */
-        if (!hidden || character < 0x20) {
-            buf_append(&out, bytes.data + begin, at - begin);
-            continue;
-        }
-        text_put_json_escape(&out, character);
+    if (!is_valid) {
+        json_decref(tree);
     }
-    if (out.size != bytes.size) {
-        free(text);
-        buf_put_u8(&out, '\0');
-        text = strdup((const char *)out.data);
-        QO_ASSERT(text != NULL);
-    }
-    buf_free(&out);
-    return text;
-}
-
-/* Reports whether a result of json_dumps() has a real: a digit before `.` or `e`, outside strings.
- */
-static bool
-has_real(const char *text)
-{
-    bool in_string = false;
-    for (const char *at = text; *at != '\0'; at++) {
-        if (in_string && *at == '\\') {
-            at++;
-        } else if (*at == '"') {
-            in_string = !in_string;
-        } else if (!in_string && *at >= '0' && *at <= '9' && (at[1] == '.' || at[1] == 'e')) {
-            return true;
-        }
-    }
-    return false;
-}
-
-char *
-json_print(json_t *value, size_t flags)
-{
-    flags |= JSON_ENCODE_ANY;
-    char *text = json_dumps(value, flags | JSON_REAL_PRECISION(15));
-    QO_ASSERT(text != NULL);
-    if (!has_real(text)) {
-        return json_escape_hidden(text);
-    }
-    json_t *read = json_loads(text, JSON_DECODE_ANY, NULL);
-    if (!json_equal(read, value)) {
-        free(text);
-        text = json_dumps(value, flags | JSON_REAL_PRECISION(17));
-        QO_ASSERT(text != NULL);
-    }
-    json_decref(read);
-    return json_escape_hidden(text);
+    return is_valid ? tree : NULL;
 }
 
 json_t *
 json_of_messagepack(struct bytes object)
 {
-    struct buf text = {0};
-    json_t *value = NULL;
-    if (print_messagepack(&text, object, (struct print_options){0})) {
-        value =
-            json_loadb((const char *)text.data, text.size, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+    struct wire_reader reader = wire_reader_of(object);
+    json_t *tree = read_tree(&reader, 0);
+    if (!wire_reader_done(&reader)) {
+        json_decref(tree);
+        return NULL;
     }
-    buf_free(&text);
-    return value;
+    return tree;
 }
 
 /* Appends a value, or only the header of a list or an object. */

@@ -1,4 +1,4 @@
-/* See tools/print.h. Thread: any. */
+/* See tools/print.h. Also implements json_print() of tools/json.h. Thread: any. */
 #include "tools/print.h"
 
 #include <float.h>
@@ -7,26 +7,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/assert.h"
+#include "tools/json.h"
 #include "tools/text.h"
 #include "tools/times.h"
 #include "wire/reader.h"
 
 enum { DIGITS_MAX = 20 };
 
-/* An open list or map. */
-struct level {
-    bool is_map, is_empty;
-    uint32_t left;              /* Elements or pairs that have not been read. */
-    const struct time_key *key; /* The key that has this list or map, or NULL if it has no times. */
-};
-
 struct printer {
     struct buf *out;
     struct wire_reader reader;
     struct print_options options;
-    bool is_exact; /* No value has been replaced. */
-    uint32_t depth;
-    struct level levels[PRINT_DEPTH_MAX];
+    bool is_exact;   /* No value has been replaced or rounded. */
+    int real_digits; /* The precision of all reals, or 0 to give each as many digits as it needs. */
 };
 
 static inline void
@@ -57,11 +51,13 @@ print_real(struct printer *printer, double value)
 {
     struct buf *out = printer->out;
     char text[2 * DIGITS_MAX];
-    int digits = DBL_DIG;
+    int digits = printer->real_digits > 0 ? printer->real_digits : DBL_DIG;
+    bool is_rounded;
     do {
         (void)snprintf(text, sizeof text, "%.*g", digits++, value);
-    } while (digits <= DBL_DECIMAL_DIG && strtod(text, NULL) != value);
-    printer->is_exact &= digits == DBL_DIG + 1 || !printer->options.matches_json_print;
+        is_rounded = strtod(text, NULL) != value;
+    } while (is_rounded && printer->real_digits == 0 && digits <= DBL_DECIMAL_DIG);
+    printer->is_exact &= !is_rounded;
     size_t size = strcspn(text, "e");
     buf_append(out, text, size);
     if (text[size] == 'e') {
@@ -87,8 +83,9 @@ print_character(struct printer *printer, struct bytes text, size_t *at)
     } else if (character == UINT32_MAX) {
         printer->is_exact = false;
         print_raw(printer->out, "\\ufffd");
+    } else if (character < ' ' && printer->options.matches_json_print) {
+        buf_format(printer->out, "\\u%04X", character);
     } else if (is_hidden && (character < 0x80 || !printer->options.escapes_only_ascii)) {
-        printer->is_exact &= character >= ' ' || !printer->options.matches_json_print;
         text_put_json_escape(printer->out, character);
     } else {
         buf_append(printer->out, text.data + begin, *at - begin);
@@ -146,15 +143,56 @@ print_time(struct printer *printer, int64_t us)
     }
 }
 
-/* Writes a scalar, or opens a list or a map. `key` is NULL if the value has no times. */
-static void
-print_value(struct printer *printer, const struct time_key *key)
+static const struct time_key *
+find_time_key(const struct time_key *keys, struct bytes name)
+{
+    while (keys != NULL && keys->name != NULL && !bytes_equal(name, bytes_text(keys->name))) {
+        keys++;
+    }
+    return keys != NULL && keys->name != NULL ? keys : NULL;
+}
+
+static void print_value(struct printer *printer, const struct time_key *key, uint32_t depth);
+
+/* Writes the list or map that begins with `head`. */
+static void /* NOLINTNEXTLINE(misc-no-recursion): at most PRINT_DEPTH_MAX deep. */
+print_elements(struct printer *printer, const struct wire_token *head, const struct time_key *key,
+               uint32_t depth)
+{
+    const bool is_map = head->kind == WIRE_MAP;
+    const char *omitted = depth == 0 ? printer->options.omitted : NULL;
+    bool is_empty = true;
+    buf_put_u8(printer->out, is_map ? '{' : '[');
+    for (uint32_t left = head->count; left > 0 && !printer->reader.failed; left--) {
+        struct bytes name = is_map ? wire_read_text(&printer->reader) : BYTES_NONE;
+        if (is_map && name.data == NULL) {
+            printer->reader.failed = true;
+            break;
+        }
+        if (omitted != NULL && bytes_equal(name, bytes_text(omitted))) {
+            (void)wire_skip(&printer->reader, NULL);
+            continue;
+        }
+        buf_append(printer->out, ",", is_empty ? 0 : 1);
+        is_empty = false;
+        if (is_map) {
+            print_string(printer, name);
+            buf_put_u8(printer->out, ':');
+        }
+        print_value(printer, is_map && key != NULL ? find_time_key(key->inside, name) : key,
+                    depth + 1);
+    }
+    buf_put_u8(printer->out, is_map ? '}' : ']');
+}
+
+/* `key` is NULL if the value has no times. `depth` counts the lists and maps around it. */
+static void /* NOLINTNEXTLINE(misc-no-recursion) */
+print_value(struct printer *printer, const struct time_key *key, uint32_t depth)
 {
     struct buf *out = printer->out;
     struct wire_token token = {.kind = WIRE_EXTENSION};
     const struct wire_reader before = printer->reader;
     (void)wire_next(&printer->reader, &token);
-    bool is_map = token.kind == WIRE_MAP;
     if (token.kind == WIRE_STR || token.kind == WIRE_BIN) {
         print_string(printer, token.bytes);
     } else if (token.kind == WIRE_INTEGER && key != NULL && key->inside == NULL) {
@@ -165,10 +203,8 @@ print_value(struct printer *printer, const struct time_key *key)
         print_raw(out, "null");
     } else if (token.kind == WIRE_BOOLEAN) {
         print_raw(out, token.boolean ? "true" : "false");
-    } else if ((is_map || token.kind == WIRE_ARRAY) && printer->depth < PRINT_DEPTH_MAX) {
-        buf_put_u8(out, is_map ? '{' : '[');
-        printer->levels[printer->depth++] =
-            (struct level){.is_map = is_map, .is_empty = true, .left = token.count, .key = key};
+    } else if ((token.kind == WIRE_MAP || token.kind == WIRE_ARRAY) && depth < PRINT_DEPTH_MAX) {
+        print_elements(printer, &token, key, depth);
     } else if (token.kind == WIRE_UNSIGNED) { /* Few parsers accept it as an integer. */
         print_real(printer, (double)token.natural);
     } else if (token.kind == WIRE_FLOAT && isfinite(token.number)) {
@@ -181,67 +217,31 @@ print_value(struct printer *printer, const struct time_key *key)
     }
 }
 
-static const struct time_key *
-find_time_key(const struct time_key *keys, struct bytes name)
-{
-    while (keys != NULL && keys->name != NULL && !bytes_equal(name, bytes_text(keys->name))) {
-        keys++;
-    }
-    return keys != NULL && keys->name != NULL ? keys : NULL;
-}
-
-/* Writes what precedes the next value of the innermost list or map. Sets `key_out` for
- * print_value(). Returns false if it has skipped the value. */
 static bool
-begin_element(struct printer *printer, struct level *level, const struct time_key **key_out)
+print_object(struct buf *out, struct bytes object, struct print_options options, int real_digits)
 {
-    struct bytes name = level->is_map ? wire_read_text(&printer->reader) : BYTES_NONE;
-    const char *omitted = printer->options.omitted;
-    level->left--;
-    if (level->is_map && name.data == NULL) {
-        printer->reader.failed = true;
-        return false;
-    }
-    if (omitted != NULL && printer->depth == 1 && bytes_equal(name, bytes_text(omitted))) {
-        (void)wire_skip(&printer->reader, NULL);
-        return false;
-    }
-    if (!level->is_empty) {
-        buf_put_u8(printer->out, ',');
-    }
-    level->is_empty = false;
-    *key_out = level->key;
-    if (level->is_map) {
-        print_string(printer, name);
-        buf_put_u8(printer->out, ':');
-        *key_out = level->key != NULL ? find_time_key(level->key->inside, name) : NULL;
-    }
-    return true;
+    const struct time_key root = {"", options.times};
+    const struct time_key *key = options.times != NULL ? &root : NULL;
+    struct printer printer = {.out = out,
+                              .reader = wire_reader_of(object),
+                              .options = options,
+                              .is_exact = true,
+                              .real_digits = real_digits};
+    (void)buf_reserve(out, 2 * object.size); /* Usually enough. */
+    print_value(&printer, key, 0);
+    return printer.is_exact && wire_reader_done(&printer.reader);
 }
 
 bool
 print_messagepack(struct buf *out, struct bytes object, struct print_options options)
 {
-    const struct time_key root = {"", options.times};
-    const struct time_key *key = options.times != NULL ? &root : NULL;
-    struct printer printer = {
-        .out = out, .reader = wire_reader_of(object), .options = options, .is_exact = true};
-    (void)buf_reserve(out, 2 * object.size); /* Usually enough. */
-    bool has_value = true;
-    while (has_value || printer.depth > 0) {
-        if (has_value) {
-            print_value(&printer, key);
-        }
-        has_value = false;
-        struct level *level = printer.depth > 0 ? &printer.levels[printer.depth - 1] : NULL;
-        if (level != NULL && level->left > 0 && !printer.reader.failed) {
-            has_value = begin_element(&printer, level, &key);
-        } else if (level != NULL) {
-            buf_put_u8(out, level->is_map ? '}' : ']');
-            printer.depth--;
-        }
+    const size_t start = out->size;
+    bool is_exact = print_object(out, object, options, options.matches_json_print ? DBL_DIG : 0);
+    if (!is_exact && options.matches_json_print) {
+        out->size = start;
+        return print_object(out, object, options, DBL_DECIMAL_DIG);
     }
-    return printer.is_exact && wire_reader_done(&printer.reader);
+    return is_exact;
 }
 
 char *
@@ -249,6 +249,66 @@ print_to_string(struct bytes object, struct print_options options)
 {
     struct buf out = {0};
     (void)print_messagepack(&out, object, options);
+    buf_put_u8(&out, '\0');
+    return (char *)out.data;
+}
+
+/* -- Trees ----------------------------------------------------------------------------------- */
+
+static void
+print_line_break(struct buf *out, size_t flags, uint32_t depth)
+{
+    if ((flags & JSON_MAX_INDENT) > 0) {
+        buf_format(out, "\n%*s", (int)((flags & JSON_MAX_INDENT) * depth), "");
+    }
+}
+
+static void /* NOLINTNEXTLINE(misc-no-recursion): as deep as the tree, like json_decref(). */
+print_tree(struct printer *printer, json_t *tree, size_t flags, uint32_t depth)
+{
+    struct buf *out = printer->out;
+    if (json_is_string(tree)) {
+        print_string(printer, bytes_make(json_string_value(tree), json_string_length(tree)));
+    } else if (json_is_integer(tree)) {
+        print_integer(out, json_integer_value(tree));
+    } else if (json_is_real(tree)) {
+        print_real(printer, json_real_value(tree));
+    } else if (json_is_array(tree) || json_is_object(tree)) {
+        struct json_place place = {.container = tree};
+        struct bytes key;
+        buf_put_u8(out, json_is_array(tree) ? '[' : '{');
+        for (json_t *value; (value = json_next(&place, &key)) != NULL;) {
+            if (place.index > 1) {
+                buf_append(out, ", ", (flags & (JSON_COMPACT | JSON_MAX_INDENT)) != 0 ? 1 : 2);
+            }
+            print_line_break(out, flags, depth + 1);
+            if (key.data != NULL) {
+                print_string(printer, key);
+                buf_append(out, ": ", (flags & JSON_COMPACT) != 0 ? 1 : 2);
+            }
+            print_tree(printer, value, flags, depth + 1);
+        }
+        print_line_break(out, place.index > 1 ? flags : 0, depth);
+        buf_put_u8(out, json_is_array(tree) ? ']' : '}');
+    } else {
+        print_raw(out, json_is_null(tree) ? "null" : json_is_true(tree) ? "true" : "false");
+    }
+}
+
+char *
+json_print(json_t *value, size_t flags)
+{
+    QO_PRE(value != NULL &&
+           (flags & ~(size_t)(JSON_COMPACT | JSON_MAX_INDENT | JSON_ENCODE_ANY)) == 0);
+    struct buf out = {0};
+    struct printer printer = {
+        .out = &out, .options.matches_json_print = true, .is_exact = true, .real_digits = DBL_DIG};
+    print_tree(&printer, value, flags, 0);
+    if (!printer.is_exact) {
+        buf_clear(&out);
+        printer.real_digits = DBL_DECIMAL_DIG;
+        print_tree(&printer, value, flags, 0);
+    }
     buf_put_u8(&out, '\0');
     return (char *)out.data;
 }

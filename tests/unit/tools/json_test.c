@@ -67,6 +67,10 @@ malformed_objects_are_rejected(void **state)
         {"a string that is not UTF-8", 2, "\xa1\xff"},
         {"NaN", 9, "\xcb\x7f\xf8\0\0\0\0\0\0"},
         {"a key that is not a string", 3, "\x81\x01\x02"},
+        {"a key that is nil", 3, "\x81\xc0\x02"},
+        {"a key that is not UTF-8", 4, "\x81\xa1\xff\x02"},
+        {"a key with a NUL", 4, "\x81\xa1\0\x02"},
+        {"a count without its elements", 5, "\xdd\xff\xff\xff\xff"},
     };
     for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
         json_t *value = json_of_messagepack(bytes_make(table[i].bytes, table[i].size));
@@ -118,6 +122,34 @@ printed_numbers_are_short_and_exact(void **state)
     }
 }
 
+static void
+trees_are_printed_as_by_jansson(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        int digits;
+    } table[] = {
+        {"[]", 15},
+        {"[null, true, false, -9223372036854775808, {}, [[]], {\"\": {\"a\": [1, 2]}}]", 15},
+        {"{\"\\\"\": \"/ \\\\ \\b\\f\\n\\r\\t \\u0000 \\u001f K\\u00f6ln \\ud83d\\ude00\"}", 15},
+        {"[19.99, -0.0, 2.0, 1e15, 1e-5, -1.5e300]", 15},
+        {"[19.99, 0.30000000000000004, 1e22, 5e-324, 1.7976931348623157e308]", 17},
+    };
+    static const size_t layouts[] = {0, JSON_COMPACT, JSON_INDENT(2)};
+    for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
+        json_t *value = json_loads(table[i].text, JSON_ALLOW_NUL, NULL);
+        for (size_t k = 0; k < sizeof layouts / sizeof layouts[0]; k++) {
+            char *printed = json_print(value, layouts[k]);
+            char *expected = json_dumps(value, layouts[k] | JSON_REAL_PRECISION(table[i].digits));
+            assert_string_equal(printed, expected);
+            free(printed);
+            free(expected);
+        }
+        json_decref(value);
+    }
+}
+
 int
 main(void)
 {
@@ -126,6 +158,7 @@ main(void)
         cmocka_unit_test(malformed_objects_are_rejected),
         cmocka_unit_test(deep_nesting_is_rejected_in_both_directions),
         cmocka_unit_test(printed_numbers_are_short_and_exact),
+        cmocka_unit_test(trees_are_printed_as_by_jansson),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

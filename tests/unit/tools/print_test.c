@@ -10,7 +10,7 @@
 #include "tools/json.h"
 #include "tools/print.h"
 
-/* Converts `json` to MessagePack and back. If `expected` is NULL, jansson's text is expected. */
+/* Converts `json` to MessagePack and back. If `expected` is NULL, json_print()'s is expected. */
 static void
 assert_printed(const char *json, struct print_options options, const char *expected)
 {
@@ -18,10 +18,10 @@ assert_printed(const char *json, struct print_options options, const char *expec
     json_t *value = json_loads(json, JSON_DECODE_ANY, NULL);
     assert_true(json_to_messagepack(value, &packed));
     char *printed = print_to_string(buf_bytes(&packed), options);
-    char *of_jansson = json_print(value, JSON_COMPACT);
-    assert_string_equal(printed, expected != NULL ? expected : of_jansson);
+    char *of_tree = json_print(value, JSON_COMPACT);
+    assert_string_equal(printed, expected != NULL ? expected : of_tree);
     free(printed);
-    free(of_jansson);
+    free(of_tree);
     json_decref(value);
     buf_free(&packed);
 }
@@ -43,6 +43,8 @@ values_are_written_as_by_jansson(void **state)
     for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
         assert_printed(values[i], (struct print_options){0}, NULL);
     }
+    assert_printed("[19.99, 0.30000000000000004, \"\\u001f\"]",
+                   (struct print_options){.matches_json_print = true}, NULL);
     assert_printed("[19.99, 0.7999999999999999, 0.30000000000000004]", (struct print_options){0},
                    "[19.99,0.7999999999999999,0.30000000000000004]");
     assert_printed("\"\\u0001\\u0085\"", (struct print_options){.escapes_only_ascii = true},

@@ -177,13 +177,17 @@ find_renames(const struct copied_machine *machine)
 static void
 name_alias(json_t *renames, char out[IDENTIFIER_MAX + 1])
 {
-    char *text = json_print(renames, JSON_COMPACT | JSON_SORT_KEYS);
+    char *dumped = json_dumps(renames, JSON_SORT_KEYS); /* json_print() does not sort keys. */
+    json_t *sorted = json_loads(dumped, 0, NULL);
+    char *text = json_print(sorted, JSON_COMPACT);
     const struct sha256 digest = hash_sha256(bytes_text(text));
     out[0] = '\0';
     if (json_array_size(renames) > 0) {
         (void)snprintf(out, IDENTIFIER_MAX + 1, "renames_%016" PRIx64, get_be64(digest.bytes));
     }
     free(text);
+    json_decref(sorted);
+    free(dumped);
 }
 
 /* Appends the query of the view. Returns whether it differs from that of the existing view. */

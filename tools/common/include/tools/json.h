@@ -34,7 +34,7 @@ json_int_t json_integer_at(const json_t *object, const char *key);
 /* Returns the value as JSON text; free it with free(). Reals are printed with 15 significant
  * digits, so that 19.99 does not appear as 19.989999999999998. If any real in `value` would lose
  * precision that way, all are printed with 17. Control characters and invisible characters (text.h)
- * are escaped. */
+ * are escaped. The only `flags` with an effect are JSON_COMPACT and JSON_INDENT(). */
 char *json_print(json_t *value, size_t flags);
 
 /* An iterator over a list or an object; to start, set `container` and zero the other fields. Code

@@ -39,8 +39,7 @@ struct print_options {
     struct buf *offsets;
     const char *omitted;     /* A key of the outermost map that is not written. May be NULL. */
     bool escapes_only_ascii; /* Other characters stay UTF-8, even if they are invisible. */
-    /* Also return false if json_print() would spell a value differently: a real with more than 15
-     * digits, or a control character. */
+    /* Spells reals and control characters like json_print() (json.h). Excludes `offsets`. */
     bool matches_json_print;
 };
 

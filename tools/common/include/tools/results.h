@@ -19,7 +19,7 @@ struct bytes bytes_of_result(const struct qo_result *result);
  */
 char *print_order(const struct qo_order *order);
 char *print_event(const struct qo_event *event);
-/* Appends the compact json_print() of json_of_order(), usually without building that object. */
+/* Appends the compact json_print() of json_of_order(), without building that object. */
 void append_order_json(struct buf *out, const struct qo_order *order);
 
 json_t *json_of_result(const struct qo_result *result);

@@ -88,10 +88,9 @@ static void
 put_cell(FILE *out, struct bytes cell, size_t width, const char *color)
 {
     bool colors = color != NULL && text_colors(out);
-    fprintf(out, "%s%.*s%s", colors ? color : "", BYTES_FORMAT(cell), colors ? PLAIN : "");
-    for (size_t i = text_width(cell); i < width; i++) {
-        fputc(' ', out);
-    }
+    size_t filled = width > 0 ? text_width(cell) : 0;
+    fprintf(out, "%s%.*s%s%*s", colors ? color : "", BYTES_FORMAT(cell), colors ? PLAIN : "",
+            (int)(width > filled ? width - filled : 0), "");
 }
 
 /* Appends the cells of a row to `texts`, and stores the end offset of each cell in `ends_out`. */
@@ -129,7 +128,9 @@ table_print_page(FILE *out, json_t *rows, const struct table_column *columns, ui
         widths[i] = text_width(bytes_text(columns[i].title));
     }
     for (size_t i = 0; i < cells; i++) {
-        size_t width = text_width(bytes_make(texts.data + ends[i], ends[i + 1] - ends[i]));
+        bool last = (i + 1) % count == 0; /* It is not padded, and is often the longest. */
+        size_t width =
+            last ? 0 : text_width(bytes_make(texts.data + ends[i], ends[i + 1] - ends[i]));
         widths[i % count] = width > widths[i % count] ? width : widths[i % count];
     }
     for (uint32_t i = 0; i < count && first; i++) {

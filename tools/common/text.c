@@ -20,6 +20,18 @@ decode_utf8(struct bytes text, size_t *at)
     return size > 0 ? character : UINT32_MAX;
 }
 
+/* Returns the length of the run at `at` that needs no escape and has one column for each byte. */
+static size_t
+count_plain(struct bytes text, size_t at)
+{
+    size_t end = at;
+    while (end < text.size && text.data[end] >= ' ' && text.data[end] <= '~' &&
+           text.data[end] != '\\') {
+        end++;
+    }
+    return end - at;
+}
+
 struct range {
     uint32_t first, last;
 };
@@ -148,6 +160,12 @@ text_show(struct buf *out, struct bytes text)
             at++;
             continue;
         }
+        size_t plain = count_plain(bytes_make(text.data, last), at);
+        if (plain > 0) {
+            buf_append(out, text.data + at, plain);
+            at += plain;
+            continue;
+        }
         if (byte == '\\' && after != 0 && strchr("\\nrtuUx", after) != NULL) {
             buf_put_u8(out, '\\');
         }
@@ -172,7 +190,9 @@ text_width(struct bytes text)
     size_t width = 0;
     locale_t before = width_locale() != (locale_t)0 ? uselocale(width_locale()) : (locale_t)0;
     for (size_t at = 0; at < text.size;) {
-        int one = wcwidth((wchar_t)decode_utf8(text, &at));
+        size_t plain = count_plain(text, at);
+        at += plain;
+        int one = plain > 0 ? (int)plain : wcwidth((wchar_t)decode_utf8(text, &at));
         width += one >= 0 ? (size_t)one : 1;
     }
     if (before != (locale_t)0) {

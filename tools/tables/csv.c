@@ -567,12 +567,12 @@ csv_put(struct buf *out, struct bytes cell)
         buf_append(out, cell.data, cell.size);
         return;
     }
-    buf_put_u8(out, '"');
+    uint8_t *to = buf_reserve(out, 2 * cell.size + 2);
+    *to++ = '"';
     for (size_t i = 0; i < cell.size; i++) {
-        if (cell.data[i] == '"') {
-            buf_put_u8(out, '"');
-        }
-        buf_put_u8(out, cell.data[i]);
+        to[0] = to[1] = cell.data[i];
+        to += cell.data[i] == '"' ? 2 : 1;
     }
-    buf_put_u8(out, '"');
+    *to++ = '"';
+    out->size = (size_t)(to - out->data);
 }

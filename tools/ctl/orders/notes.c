@@ -17,7 +17,7 @@ get_string(json_t *object, const char *key)
 static void
 put_separator(struct buf *out)
 {
-    buf_format(out, "%s", out->size > 0 ? "; " : "");
+    buf_append(out, "; ", out->size > 0 ? 2 : 0);
 }
 
 /* `change` is the change of the resource's available quantity. `level` is the resource in the
@@ -26,16 +26,15 @@ static void
 put_resource(struct buf *out, const char *kind, const char *name, json_int_t change, json_t *level)
 {
     json_int_t count = change < 0 ? -change : change;
+    bool is_capacity = level != NULL && json_integer_at(level, "held_change") == 0;
+    const char *verb =
+        is_capacity ? (change < 0 ? "removes" : "adds") : (change < 0 ? "takes" : "frees");
     put_separator(out);
-    if (level != NULL && json_integer_value(json_object_get(level, "held_change")) == 0) {
-        buf_format(out, "%s ", change < 0 ? "removes" : "adds");
-    } else {
-        buf_format(out, "%s ", change < 0 ? "takes" : "frees");
-    }
     if (count != 1) {
-        buf_format(out, "%" JSON_INTEGER_FORMAT " ", count);
+        buf_format(out, "%s %" JSON_INTEGER_FORMAT " %s/%s", verb, count, kind, name);
+    } else {
+        buf_format(out, "%s %s/%s", verb, kind, name);
     }
-    buf_format(out, "%s/%s", kind, name);
 }
 
 /* Returns whether `order import` generated this request id. The prefix alone does not show that,
@@ -73,9 +72,9 @@ notes_set(json_t *event)
     }
     json_object_foreach(json_object_get(event, "resources"), kind, names)
     {
+        json_t *levels = json_object_get(json_object_get(event, "levels"), kind);
         json_object_foreach(names, name, value)
         {
-            json_t *levels = json_object_get(json_object_get(event, "levels"), kind);
             put_resource(&text, kind, name, json_integer_value(value),
                          json_object_get(levels, name));
         }

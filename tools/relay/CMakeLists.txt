@@ -18,6 +18,6 @@ add_subdirectory(postgres)
 target_include_directories(quorder-relay PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
 target_compile_definitions(quorder-relay PRIVATE QO_TOOLS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(quorder-relay
-    PRIVATE qo_tools_monitor qo_tables qo_tls PkgConfig::RELAY_LIBRARIES
+    PRIVATE qo_tools_monitor qo_tables qo_tls qo_wire PkgConfig::RELAY_LIBRARIES
             Threads::Threads qo_flags)
 install(TARGETS quorder-relay COMPONENT relay)

@@ -12,7 +12,6 @@
 #include "tools/json.h"
 #include "tools/older.h"
 #include "tools/options.h"
-#include "tools/print.h"
 #include "tools/results.h"
 
 struct archive {
@@ -256,24 +255,13 @@ start_archive(struct archive *archive)
 
 /* -- Copying --------------------------------------------------------------------------------- */
 
-static char *
-print_line(const struct archive *archive, const struct qo_event *event)
-{
-    if (archive->relay->personal != PERSONAL_WITHOUT) {
-        return print_event(event);
-    }
-    json_t *object = json_of_event(event);
-    personal_omit(&archive->personal, event, object);
-    char *text = json_print(object, JSON_COMPACT);
-    json_decref(object);
-    return text;
-}
-
 static bool
 write_event(struct archive *archive, const struct qo_event *event)
 {
     struct files *files = &archive->files;
-    char *text = print_line(archive, event);
+    char *text = archive->relay->personal == PERSONAL_WITHOUT
+                     ? personal_print(&archive->personal, event)
+                     : print_event(event);
     struct bytes line = bytes_text(text);
     bool is_written =
         files->size + line.size + 1 <= RELAY_FILE_BYTES_MAX || files_finish_open(files);

@@ -21,8 +21,8 @@
 #define OLDER_NAME ".older"
 #define DAY_PATTERN "[0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9]"
 #define DIGITS "0123456789"
-/* Level 3 is about twice as fast as zlib's default, and its files are little larger. */
-#define GZIP_MODE "wb3"
+/* The fastest level. Events repeat so much that its files are little larger. */
+#define GZIP_MODE "wb1"
 
 enum { SEQ_DIGITS = 20, DAY_SIZE = sizeof "YYYY-MM-DD", NAME_SIZE = 80 };
 

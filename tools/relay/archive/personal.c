@@ -7,7 +7,10 @@
 #include "machines.h"
 #include "tools/json.h"
 #include "tools/options.h"
+#include "tools/print.h"
 #include "tools/renames.h"
+#include "wire/reader.h"
+#include "wire/writer.h"
 
 static void
 add_names(struct personal_names *names, const char *name, const struct machine *machine)
@@ -73,23 +76,52 @@ personal_update(struct personal_names *names, struct relay *relay, int *status)
     return is_read;
 }
 
-void
-personal_omit(const struct personal_names *names, const struct qo_event *event, json_t *object)
+static void
+put_unmarked(struct buf *out, const struct qo_event *event, const json_t *marked)
 {
-    if (strcmp(event->event, "@forget") == 0) {
-        return; /* It has no personal values, and its nulls make readers erase theirs. */
-    }
-    json_t *marked = json_object_get(names->by_machine, event->machine);
+    uint32_t count = 0;
     for (size_t i = 0; i < event->attributes_count; i++) {
-        if (json_object_get(marked, event->attributes[i].name) != NULL) {
-            (void)json_object_del(json_object_get(object, "attributes"), event->attributes[i].name);
+        count += json_object_get(marked, event->attributes[i].name) == NULL ? 1 : 0;
+    }
+    wire_put_map(out, count);
+    for (size_t i = 0; i < event->attributes_count; i++) {
+        const struct qo_attribute *attribute = &event->attributes[i];
+        if (json_object_get(marked, attribute->name) == NULL) {
+            wire_put_text(out, bytes_text(attribute->name));
+            buf_append(out, attribute->value.raw, attribute->value.raw_size);
         }
     }
-    if (event->actor != NULL && strcmp(event->actor, "timer") != 0) {
-        json_set(object, "actor", json_null());
+}
+
+char *
+personal_print(const struct personal_names *names, const struct qo_event *event)
+{
+    /* `@forget` has no personal values, and its nulls make readers erase theirs. */
+    const bool omits = strcmp(event->event, "@forget") != 0;
+    const bool is_timer = event->actor != NULL && strcmp(event->actor, "timer") == 0;
+    struct qo_value map = {0};
+    struct buf kept = {0};
+    (void)qo_event_value(event, NULL, &map);
+    struct wire_reader reader = wire_reader_of(bytes_make(map.raw, map.raw_size));
+    uint32_t left = wire_read_map(&reader);
+    for (wire_put_map(&kept, left); left > 0; left--) {
+        struct bytes key = wire_read_text(&reader), value = BYTES_NONE;
+        (void)wire_skip(&reader, &value);
+        wire_put_text(&kept, key);
+        if (omits && bytes_equal(key, bytes_text("attributes"))) {
+            put_unmarked(&kept, event, json_object_get(names->by_machine, event->machine));
+        } else if (omits && (bytes_equal(key, bytes_text("reason")) ||
+                             bytes_equal(key, bytes_text("trace")) ||
+                             (bytes_equal(key, bytes_text("actor")) && !is_timer))) {
+            wire_put_nil(&kept);
+        } else {
+            buf_append(&kept, value.data, value.size);
+        }
     }
-    json_set(object, "reason", json_null());
-    json_set(object, "trace", json_null());
+    char *line =
+        print_to_string(buf_bytes(&kept), (struct print_options){.matches_json_print = true});
+    buf_free(&kept);
+    return line;
 }
 
 void

@@ -16,9 +16,8 @@ struct personal_names {
 /* Reads the definitions that are new. Returns false if one could not be read; if waiting cannot
  * resolve this, also sets `*status`. */
 bool personal_update(struct personal_names *names, struct relay *relay, int *status);
-/* `object` is the JSON of `event`, which was read before the last update. */
-void personal_omit(const struct personal_names *names, const struct qo_event *event,
-                   json_t *object);
+/* Returns the JSON of `event`, which was read before the last update. Release it with free(). */
+char *personal_print(const struct personal_names *names, const struct qo_event *event);
 void personal_free(struct personal_names *names);
 
 #endif

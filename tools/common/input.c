@@ -2,34 +2,13 @@
 #include "tools/input.h"
 
 #include <errno.h>
-#include <iconv.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "common/assert.h"
 #include "tools/text.h"
 
-enum { PIECE_SIZE = 64 * 1024 };
 #define NO_CONVERTER ((iconv_t)-1)
-
-struct input {
-    FILE *file;
-    long begin;           /* Offset of the first byte after the byte-order mark. */
-    uint64_t size, done;  /* Bytes of the file, and how many have been read. */
-    uint64_t lines;       /* Line breaks that have been decoded. */
-    const char *encoding; /* Borrowed. NULL if neither the caller nor a mark names one. */
-    iconv_t converter;    /* NO_CONVERTER if the file is UTF-8. */
-    size_t raw_size;      /* Bytes in `raw` that have not been decoded. */
-    uint8_t raw[PIECE_SIZE];
-    uint8_t text[3 * PIECE_SIZE]; /* `raw` as UTF-8, which can need more bytes. */
-    char failure[INPUT_WHY_SIZE]; /* "" if there is none. */
-
-    struct bytes piece; /* The decoded bytes that are currently in `text`. */
-    size_t at;          /* Offset of the next byte in `piece`. */
-    uint64_t line;      /* Line of the next byte. */
-    bool after_return;  /* The previous byte was '\r': a '\n' that follows belongs to it. */
-};
 
 /* First bytes of files with a known encoding, and of files that are not text. */
 static const struct {
@@ -93,8 +72,9 @@ static uint64_t
 count_lines(struct bytes text)
 {
     uint64_t lines = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        lines += text.data[i] == '\n' ? 1 : 0;
+    const uint8_t *end = text.data + text.size;
+    for (const uint8_t *at = text.data; (at = memchr(at, '\n', (size_t)(end - at))) != NULL; at++) {
+        lines++;
     }
     return lines;
 }
@@ -181,35 +161,23 @@ read_piece(struct input *input)
     return input->failure[0] == '\0' ? text : bytes_make(input->text, 0);
 }
 
-int
-input_peek(struct input *input)
+bool
+input_refill(struct input *input)
 {
-    for (;;) {
-        if (input->at == input->piece.size) {
-            input->piece = read_piece(input);
-            input->at = 0;
-            if (input->piece.size == 0) {
-                return EOF;
-            }
+    uint8_t *to = input->text;
+    bool after_return = input->after_return;
+    for (struct bytes piece; to == input->text && (piece = read_piece(input)).size > 0;) {
+        for (size_t i = 0; i < piece.size; i++) {
+            uint8_t byte = piece.data[i];
+            *to = byte == '\r' ? '\n' : byte;
+            to += after_return && byte == '\n' ? 0 : 1;
+            after_return = byte == '\r';
         }
-        int byte = input->piece.data[input->at];
-        if (!input->after_return || byte != '\n') {
-            return byte == '\r' ? '\n' : byte;
-        }
-        input->after_return = false;
-        input->at++;
     }
-}
-
-int
-input_next(struct input *input)
-{
-    int byte = input_peek(input);
-    if (byte != EOF) {
-        input->after_return = input->piece.data[input->at++] == '\r';
-        input->line += byte == '\n' ? 1 : 0;
-    }
-    return byte;
+    input->after_return = after_return;
+    input->at = input->text;
+    input->end = to;
+    return input->at < input->end;
 }
 
 uint64_t
@@ -221,7 +189,7 @@ input_line(const struct input *input)
 struct bytes
 input_buffered(const struct input *input)
 {
-    return bytes_make(input->piece.data + input->at, input->piece.size - input->at);
+    return bytes_make(input->at, (size_t)(input->end - input->at));
 }
 
 bool
@@ -277,8 +245,7 @@ input_rewind(struct input *input)
     input->done = 0;
     input->lines = 0;
     input->raw_size = 0;
-    input->piece = bytes_make(input->text, 0);
-    input->at = 0;
+    input->at = input->end = input->text;
     input->line = 1;
     input->after_return = false;
     if (input->converter != NO_CONVERTER) {

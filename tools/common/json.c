@@ -179,9 +179,8 @@ json_to_messagepack(json_t *value, struct buf *out)
 void
 json_normalize_line_breaks(json_t *value)
 {
-    const char *text = json_string_value(value), *key = NULL;
+    const char *text = json_string_value(value);
     size_t size = json_string_length(value);
-    json_t *inner = NULL;
     if (text != NULL && memchr(text, '\r', size) != NULL) {
         struct buf lines = {0};
         for (size_t i = 0; i < size; i++) {
@@ -190,11 +189,8 @@ json_normalize_line_breaks(json_t *value)
         (void)json_string_setn_nocheck(value, (const char *)lines.data, lines.size);
         buf_free(&lines);
     }
-    for (size_t i = 0; i < json_array_size(value); i++) {
-        json_normalize_line_breaks(json_array_get(value, i));
-    }
-    json_object_foreach(value, key, inner)
-    {
-        json_normalize_line_breaks(inner);
+    struct json_place place = {.container = value};
+    for (struct bytes key; (value = json_next(&place, &key)) != NULL;) {
+        json_normalize_line_breaks(value);
     }
 }

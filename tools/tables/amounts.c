@@ -76,14 +76,14 @@ read_amount(struct bytes text, struct amount *amount)
     }
     while (at < text.size) {
         char byte = (char)text.data[at];
-        size_t gap = gap_size(bytes_make(text.data + at, text.size - at));
-        bool is_mark = byte == '.' || byte == ',';
         if (byte >= '0' && byte <= '9') {
             amount->digits[amount->digits_count++] = byte;
             group++;
             at++;
             continue;
         }
+        size_t gap = gap_size(bytes_make(text.data + at, text.size - at));
+        bool is_mark = byte == '.' || byte == ',';
         if ((!is_mark && gap == 0) || group == 0) {
             return false;
         }

@@ -80,7 +80,7 @@ page_head_size(struct bytes text, const char *key)
     size_t at = 0;
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         size_t size = strlen(words[i]);
-        while (at < text.size && (is_json_space(text.data[at]) || text.data[at] == '\r')) {
+        while (at < text.size && is_json_space(text.data[at])) {
             at++;
         }
         if (text.size - at < size || memcmp(text.data + at, words[i], size) != 0) {

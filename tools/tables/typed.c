@@ -11,22 +11,29 @@
 
 enum { SHOWN_MAX = 48 };
 
-/* Looks for control characters in all strings of `value`. Instead of visiting each string, it
- * serialises the value and examines the escape sequences. This works because jansson escapes only
- * control characters, quotes and backslashes. */
-bool
-typed_strings_are_valid(json_t *value, char why[VALUE_WHY_SIZE])
+static bool
+check_controls(struct bytes text, char why[VALUE_WHY_SIZE])
 {
-    char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT);
-    const char *fault = NULL;
-    for (const char *at = text; at != NULL && *at != '\0' && fault == NULL; at++) {
-        if (*at == '\\') {
-            at++;
-            fault = *at == 'r' ? "\r" : strchr("nt\"\\", *at) == NULL ? "\x01" : NULL;
+    for (size_t i = 0; i < text.size; i++) {
+        if (text.data[i] < ' ' && text.data[i] != '\n' && text.data[i] != '\t') {
+            return value_is_text(bytes_text(text.data[i] == '\r' ? "\r" : "\x01"), why);
         }
     }
-    free(text);
-    return fault == NULL || value_is_text(bytes_make(fault, 1), why);
+    return true;
+}
+
+bool /* NOLINTNEXTLINE(misc-no-recursion): the parsers limit the depth. */
+typed_strings_are_valid(json_t *value, char why[VALUE_WHY_SIZE])
+{
+    if (json_is_string(value)) {
+        return check_controls(bytes_make(json_string_value(value), json_string_length(value)), why);
+    }
+    struct json_place place = {.container = value};
+    bool is_valid = true;
+    for (struct bytes key; is_valid && (value = json_next(&place, &key)) != NULL;) {
+        is_valid = check_controls(key, why) && typed_strings_are_valid(value, why);
+    }
+    return is_valid;
 }
 
 const char *

@@ -138,6 +138,30 @@ long_files_are_read_completely_and_again(void **state)
     }
 }
 
+static void
+a_line_break_may_span_two_pieces(void **state)
+{
+    (void)state;
+    for (size_t before = INPUT_PIECE_SIZE - 2; before <= INPUT_PIECE_SIZE; before++) {
+        for (size_t after = 0; after < 2; after++) {
+            char why[INPUT_WHY_SIZE] = "";
+            struct buf text = {0}, back = {0};
+            while (text.size < before) {
+                buf_put_u8(&text, 'a');
+            }
+            buf_append(&text, "\r\nb", 2 + after);
+            struct input *input = open_bytes(text.data, text.size, NULL, why);
+            read_whole(input, &back);
+            assert_int_equal(back.size, text.size - 1);
+            assert_memory_equal(back.data + before, "\nb", 1 + after);
+            assert_int_equal(input_line(input), 2);
+            input_close(input);
+            buf_free(&text);
+            buf_free(&back);
+        }
+    }
+}
+
 int
 main(void)
 {
@@ -145,6 +169,7 @@ main(void)
         cmocka_unit_test(files_are_decoded_to_utf8),
         cmocka_unit_test(invalid_files_are_rejected),
         cmocka_unit_test(long_files_are_read_completely_and_again),
+        cmocka_unit_test(a_line_break_may_span_two_pieces),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

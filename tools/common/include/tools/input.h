@@ -10,14 +10,31 @@
 #ifndef TOOLS_INPUT_H
 #define TOOLS_INPUT_H
 
-#include <stdbool.h>
+#include <iconv.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include "common/bytes.h"
 
-struct input;
+enum { INPUT_WHY_SIZE = 1536, INPUT_PIECE_SIZE = 64 * 1024 };
 
-enum { INPUT_WHY_SIZE = 1536 };
+/* The fields are private. They are here so that reading a byte needs no call. */
+struct input {
+    FILE *file;
+    long begin;           /* Offset of the first byte after the byte-order mark. */
+    uint64_t size, done;  /* Bytes of the file, and how many have been read. */
+    uint64_t lines;       /* Line breaks that have been decoded. */
+    const char *encoding; /* Borrowed. NULL if neither the caller nor a mark names one. */
+    iconv_t converter;    /* NO_CONVERTER if the file is UTF-8. */
+    size_t raw_size;      /* Bytes in `raw` that have not been decoded. */
+    uint8_t raw[INPUT_PIECE_SIZE];
+    uint8_t text[3 * INPUT_PIECE_SIZE]; /* `raw` as UTF-8, which can need more bytes. */
+    char failure[INPUT_WHY_SIZE];       /* "" if there is none. */
+
+    const uint8_t *at, *end; /* The unread part of `text`, with '\n' as line break. */
+    uint64_t line;           /* Line of the next byte. */
+    bool after_return; /* The last piece ended with '\r': a '\n' that follows belongs to it. */
+};
 
 /* Opens the file at `path`; "-" is standard input. `encoding` is a name that iconv knows, or NULL
  * if the user has omitted --encoding. A program without that option passes "UTF-8". On failure,
@@ -26,13 +43,28 @@ enum { INPUT_WHY_SIZE = 1536 };
 struct input *input_open(const char *path, const char *encoding, char why[INPUT_WHY_SIZE]);
 void input_close(struct input *input); /* `input` may be NULL. */
 
+/* For input_peek(): decodes the next piece of the file. Returns false if there is none. */
+bool input_refill(struct input *input);
+
 /* These two functions return the next byte, or EOF. Only input_next() moves past it. */
-int input_peek(struct input *input);
-int input_next(struct input *input);
+static inline int
+input_peek(struct input *input)
+{
+    return input->at < input->end || input_refill(input) ? *input->at : EOF;
+}
+
+static inline int
+input_next(struct input *input)
+{
+    int byte = input_peek(input);
+    input->at += byte != EOF ? 1 : 0;
+    input->line += byte == '\n' ? 1 : 0;
+    return byte;
+}
+
 /* Returns the line number of the next byte, counted from 1. */
 uint64_t input_line(const struct input *input);
-/* Returns the text from the next byte on, as far as it is already in memory. Its line breaks are
- * not converted to '\n'. */
+/* Returns the text from the next byte on, as far as it is already in memory. */
 struct bytes input_buffered(const struct input *input);
 
 /* Moves back to the first byte. */

@@ -387,8 +387,13 @@ columns_make(struct columns *columns, const struct machine *machine,
 {
     QO_PRE(options->maps_count <= RECORD_MAPS_MAX);
     *columns = (struct columns){.machine = machine,
+                                .options = options,
                                 .created_copy = -1,
                                 .id_name = options->rows_are_resources ? "name" : "id"};
+    for (uint16_t i = 0; i < machine_state_count(machine); i++) {
+        struct bytes name = machine_state_name(machine, i);
+        columns->states[i] = memcpy(mem_zalloc(name.size + 1), name.data, name.size);
+    }
     if (!add_maps(columns, options)) {
         return false;
     }
@@ -421,7 +426,31 @@ columns_free(struct columns *columns)
     for (uint32_t i = 0; i < columns->count; i++) {
         mem_free(columns->names[i]);
     }
-    columns->count = 0;
+    for (uint32_t i = 0; i < QO_STATES_MAX; i++) {
+        mem_free(columns->states[i]);
+    }
+    *columns = (struct columns){.count = 0};
+}
+
+int32_t
+columns_find_state(const struct columns *columns, struct bytes *text)
+{
+    for (uint32_t i = 0; i < columns->options->states_count; i++) {
+        const char *old = columns->options->states[i], *equals = strrchr(old, '=');
+        if (equals != NULL && bytes_equal(*text, bytes_make(old, (size_t)(equals - old)))) {
+            *text = bytes_text(equals + 1);
+            break;
+        }
+    }
+    return csv_find_name(*text, (const char *const *)columns->states,
+                         machine_state_count(columns->machine));
+}
+
+bool
+columns_state_has_timeouts(const struct columns *columns, struct bytes text)
+{
+    int32_t state = columns_find_state(columns, &text);
+    return state >= 0 && machine_timeouts_count(columns->machine, (uint16_t)state) > 0;
 }
 
 static int32_t

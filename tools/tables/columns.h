@@ -68,7 +68,9 @@ bool field_is_time(const struct machine *machine, const struct field *field);
 
 struct columns {
     const struct machine *machine;
-    const char *id_name; /* "id", or "name" for resources. */
+    const struct record_options *options;
+    char *states[QO_STATES_MAX]; /* Names of the machine's states. */
+    const char *id_name;         /* "id", or "name" for resources. */
     char *names[COLUMNS_MAX];
     int32_t contents[COLUMNS_MAX]; /* The content of each name in `names`. */
     uint8_t zeros[COLUMNS_MAX];    /* For each name, the zeros of its factor: 2 for `*100`. */
@@ -84,6 +86,10 @@ struct columns {
 bool columns_make(struct columns *columns, const struct machine *machine,
                   const struct record_options *options);
 void columns_free(struct columns *columns);
+
+/* Applies --state OLD=NEW to `*text`, and returns the state that it names, or -1. */
+int32_t columns_find_state(const struct columns *columns, struct bytes *text);
+bool columns_state_has_timeouts(const struct columns *columns, struct bytes text);
 
 /* Returns whether a map adds up the values of the attribute. */
 bool columns_is_sum(const struct columns *columns, int32_t attribute);

@@ -29,6 +29,7 @@ struct csv {
     char failure[CSV_WHY_SIZE]; /* Why the rest of the file cannot be read, or "". */
 
     uint32_t header_rows;    /* The number of rows up to and including the header. */
+    uint64_t header_end;     /* The last line of the header. */
     uint64_t lines_above[2]; /* The first and the last line with text above the header, or 0. */
     struct buf titles;
     struct cell title_spans[CSV_COLUMNS_MAX];
@@ -142,7 +143,7 @@ read_quoted_cell(struct csv *csv, uint64_t line)
         spaces++;
     }
     byte = skip_blanks(csv, byte);
-    if (csv->delimiter == '\t') {
+    if (csv->delimiter == '\t' && line > csv->header_end) {
         check_hidden_rows(csv, start, line);
     }
     if (is_cell_end(csv, byte)) {
@@ -269,17 +270,20 @@ simplify_name(struct bytes name, uint8_t out[TITLE_SIZE_MAX])
 int32_t
 csv_find_name(struct bytes title, const char *const *names, uint32_t count)
 {
-    uint8_t title_space[TITLE_SIZE_MAX];
-    struct bytes simple_title = simplify_name(title, title_space);
-    int32_t found = -1;
     for (uint32_t i = 0; i < count; i++) {
-        if (bytes_equal(title, bytes_text(names[i]))) {
+        if ((title.size == 0 || title.data[0] == (uint8_t)names[i][0]) &&
+            bytes_equal(title, bytes_text(names[i]))) {
             return (int32_t)i;
         }
     }
-    for (uint32_t i = 0; i < count && simple_title.size > 0; i++) {
-        uint8_t name_space[TITLE_SIZE_MAX];
-        if (bytes_equal(simple_title, simplify_name(bytes_text(names[i]), name_space))) {
+    uint8_t title_space[TITLE_SIZE_MAX], name_space[TITLE_SIZE_MAX];
+    struct bytes simple = count > 0 ? simplify_name(title, title_space) : BYTES_NONE;
+    int32_t found = -1;
+    for (uint32_t i = 0; i < count && simple.size > 0; i++) {
+        /* This runs for each row, and the first letter rules out most names. */
+        uint8_t first = (uint8_t)names[i][0] | 0x20;
+        if ((first < 'a' || first > 'z' || first == simple.data[0]) &&
+            bytes_equal(simple, simplify_name(bytes_text(names[i]), name_space))) {
             if (found >= 0) {
                 return -1;
             }
@@ -340,6 +344,7 @@ read_header(struct csv *csv, const char *const *names, uint32_t count, char why[
 {
     csv->columns = mem_alloc((count + 1) * sizeof *csv->columns);
     csv->names_count = count;
+    csv->header_end = input_line(csv->input) - 1;
     for (uint32_t i = 0; i < count; i++) {
         csv->columns[i] = -1;
     }

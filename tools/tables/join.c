@@ -150,6 +150,25 @@ reject_item_column(const struct records *records, struct record *record, uint16_
 
 /* If a column of numbers differs between the rows of any order, it describes items. Equal numbers
  * in it are then a coincidence, and must not count once. Other values cannot be meant as a sum. */
+static bool
+may_describe_items(const struct records *records, uint16_t attribute)
+{
+    enum machine_type type = machine_attribute_type(records->machine, attribute);
+    return (type == MACHINE_INTEGER || type == MACHINE_NUMBER) &&
+           !columns_is_sum(&records->columns, attribute);
+}
+
+bool
+records_has_compared_column(const struct records *records)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; i < records->layout.count && !is_found; i++) {
+        int32_t content = records->layout.fields[i].content;
+        is_found = content >= 0 && may_describe_items(records, (uint16_t)content);
+    }
+    return is_found;
+}
+
 static void
 join_attribute(struct records *records, struct record *record, const char *name, json_t *value,
                uint64_t line)
@@ -157,10 +176,8 @@ join_attribute(struct records *records, struct record *record, const char *name,
     uint16_t attribute = (uint16_t)machine_attribute_find(records->machine, bytes_text(name));
     struct joined_lines *joined = &records->joined[attribute];
     const uint64_t lines[2] = {record->line, line};
-    enum machine_type type = machine_attribute_type(records->machine, attribute);
-    bool is_compared = json_object_get(record->attributes, name) != NULL &&
-                       (type == MACHINE_INTEGER || type == MACHINE_NUMBER) &&
-                       !columns_is_sum(&records->columns, attribute);
+    bool is_compared =
+        may_describe_items(records, attribute) && json_object_get(record->attributes, name) != NULL;
     bool agrees = records_merge(records, record, attribute, value);
     uint64_t *first = agrees ? joined->equal : joined->different;
     if (is_compared && first[0] == 0) {
@@ -206,13 +223,19 @@ join_created(const struct records *records, struct record *record, const struct 
 static unsigned long long
 add_line(struct record *record, const json_t *source, uint64_t line)
 {
-    char *text = json_dumps(source, JSON_COMPACT);
-    QO_ASSERT(text != NULL); /* The input is valid UTF-8 (tools/input.h). */
-    json_int_t earlier = json_integer_value(json_object_get(record->lines, text));
-    if (earlier == 0) {
-        json_set(record->lines, text, json_integer((json_int_t)line));
+    struct buf text = {0};
+    for (size_t i = 0; i < json_array_size(source); i++) {
+        const json_t *cell = json_array_get(source, i);
+        buf_append(&text, json_string_value(cell), json_string_length(cell));
+        buf_put_u8(&text, 0xff); /* The input is UTF-8 (tools/input.h), which has no such byte. */
     }
-    free(text);
+    const char *key = (const char *)text.data;
+    json_int_t earlier = json_integer_value(json_object_getn(record->lines, key, text.size));
+    if (earlier == 0) {
+        (void)json_object_setn_new_nocheck(record->lines, key, text.size,
+                                           json_integer((json_int_t)line));
+    }
+    buf_free(&text);
     return (unsigned long long)earlier;
 }
 

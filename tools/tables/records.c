@@ -12,15 +12,6 @@
 #include "tools/json.h"
 #include "tools/text.h"
 
-static char *
-duplicate_string(struct bytes text)
-{
-    char *copy = mem_alloc(text.size + 1);
-    memcpy(copy, text.data, text.size);
-    copy[text.size] = '\0';
-    return copy;
-}
-
 /* Returns how many bytes of a string are shown in messages. A string from the user's file can be
  * very long. */
 static int
@@ -30,20 +21,6 @@ shown_size(struct bytes name)
 }
 
 /* -- Fields of a record ---------------------------------------------------------------------- */
-
-/* Returns NEW if the options have --state OLD=NEW and the text is OLD, otherwise the text. */
-static struct bytes
-replace_state(const struct record_options *options, struct bytes text)
-{
-    for (uint32_t i = 0; i < options->states_count; i++) {
-        const char *equals = strrchr(options->states[i], '=');
-        size_t size = equals == NULL ? 0 : (size_t)(equals - options->states[i]);
-        if (equals != NULL && bytes_equal(text, bytes_make(options->states[i], size))) {
-            return bytes_text(equals + 1);
-        }
-    }
-    return text;
-}
 
 void
 records_put_word(struct buf *out, struct bytes text, const char *rest)
@@ -60,7 +37,7 @@ reject_state(const struct records *records, struct record *record, struct bytes 
 {
     struct buf states = {0}, option = {0};
     for (uint16_t i = 0; i < machine_state_count(records->machine); i++) {
-        buf_format(&states, "%s%s", i > 0 ? ", " : "", records->states[i]);
+        buf_format(&states, "%s%s", i > 0 ? ", " : "", records->columns.states[i]);
     }
     if (records->options->columns_are_fixed) {
         (void)record_reject(record, "'%s' has no state '%.*s', only %.*s", records->machine_name,
@@ -79,9 +56,7 @@ reject_state(const struct records *records, struct record *record, struct bytes 
 static void
 set_state(const struct records *records, struct record *record, struct bytes text)
 {
-    text = replace_state(records->options, text);
-    int32_t state = csv_find_name(text, (const char *const *)records->states,
-                                  machine_state_count(records->machine));
+    int32_t state = columns_find_state(&records->columns, &text);
     if (state < 0) {
         reject_state(records, record, text);
         return;
@@ -109,7 +84,9 @@ set_id(const struct records *records, struct record *record, struct bytes text)
 {
     char why[VALUE_WHY_SIZE];
     const char *word = records->columns.id_name;
-    record->id = record->id == NULL ? duplicate_string(text) : record->id;
+    if (record->id == NULL) {
+        record->id = memcpy(mem_zalloc(text.size + 1), text.data, text.size);
+    }
     if (text.size == 0) {
         (void)record_reject(record, "the %s is missing", word);
     } else if (!value_is_text(text, why)) {
@@ -766,9 +743,6 @@ records_close(struct records *records)
 {
     if (records == NULL) {
         return;
-    }
-    for (uint32_t i = 0; i < QO_STATES_MAX; i++) {
-        mem_free(records->states[i]);
     }
     selection_free(&records->selection);
     exclusions_free(&records->exclusions);

@@ -39,7 +39,6 @@ struct records {
     struct columns columns;
     struct layout layout;        /* Of a table. */
     int32_t request_id_column;   /* Of a table; -1 if it has none. */
-    char *states[QO_STATES_MAX]; /* Names of the machine's states. */
     struct seen seen;            /* Ids of valid records. Not used if `survey` is set. */
     struct survey *survey;       /* Survey of a table; NULL if `columns_are_fixed`. */
     struct survey *items_survey; /* Survey of a JSON file, or NULL. */
@@ -119,6 +118,8 @@ bool records_reject_fragment(struct records *records, struct record *record,
 void records_join(struct records *records, struct record *record, struct record *more);
 /* Reads the rest of the table to fill `distant_rows`. */
 void records_collect_distant_rows(struct records *records);
+/* Reports whether the table has a column for which `joined` is filled. */
+bool records_has_compared_column(const struct records *records);
 /* Reads the rest of the table to fill `joined`, and prints the columns that may need a sum. */
 void records_compare_rows(struct records *records);
 /* Appends the --map that adds up the column of an attribute. */

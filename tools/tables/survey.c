@@ -321,7 +321,8 @@ print_survey_progress(struct survey *survey)
 }
 
 void
-survey_read(struct survey *survey, struct csv *csv, const struct layout *layout)
+survey_read(struct survey *survey, struct csv *csv, const struct layout *layout,
+            const struct columns *columns)
 {
     struct csv_row row;
     struct buf last = {0}, form = {0};
@@ -333,6 +334,7 @@ survey_read(struct survey *survey, struct csv *csv, const struct layout *layout)
         enum row_role role = row_role(layout, csv, &row, &is_detailed);
         survey->header_line = role == ROW_OTHER_HEADER ? row.line : 0;
         survey->has_repeated_header = survey->has_repeated_header || role == ROW_HEADER;
+        survey->needs_deadline_check |= role != ROW_ORDER;
         if (role == ROW_TOTALS || role == ROW_HEADER || role == ROW_FOOTER || role == ROW_RULE ||
             !selection_has_row(survey->selection, &row)) {
             continue;
@@ -341,6 +343,9 @@ survey_read(struct survey *survey, struct csv *csv, const struct layout *layout)
             if (layout->fields[i].content == COLUMN_ID) {
                 observe_id(survey, value_from_sheet(row_cell(layout, &row, i, COLUMN_ID)), row.line,
                            &last, &form);
+            } else if (layout->fields[i].content == COLUMN_STATE) {
+                survey->needs_deadline_check |= columns_state_has_timeouts(
+                    columns, value_from_sheet(row_cell(layout, &row, i, COLUMN_STATE)));
             }
         }
         if (row.problem != NULL) {
@@ -472,6 +477,9 @@ observe_member(void *context, const struct member *member)
         observe_json_number(observer, member);
     } else if (field_is_time(machine, &member->field) && text != NULL) {
         date_observe(&survey->dates[member->field.content - COLUMN_ENTERED], bytes_text(text));
+    } else if (member->field.content == COLUMN_STATE && text != NULL) {
+        survey->needs_deadline_check |=
+            columns_state_has_timeouts(observer->columns, bytes_text(text));
     } else if (member->field.content >= 0 && text != NULL && cell_is_error(bytes_text(text))) {
         remember(&survey->placeholder, bytes_text(text), observer->item.line);
     }

@@ -68,9 +68,10 @@ struct survey {
     /* The first cell such as None or #REF! in a column of strings, ids or names of items. */
     struct survey_decimals placeholder;
     struct survey_gaps unnamed_items,
-        empty_terms;          /* `empty_terms`: in a column that is added up. */
-    bool has_joins;           /* An order has several adjacent rows. */
-    bool has_repeated_header; /* The table consists of several files. */
+        empty_terms;           /* `empty_terms`: in a column that is added up. */
+    bool has_joins;            /* An order has several adjacent rows. */
+    bool has_repeated_header;  /* The table consists of several files. */
+    bool needs_deadline_check; /* See records_need_deadline_check(). */
     /* For JSON, as the keys of objects: the unknown keys, and the keys and paths of the others. */
     json_t *unknown_keys, *known_keys;
     /* All ids, and their normalised forms. For example, survey_form() normalises 000123 to 123. */
@@ -85,7 +86,8 @@ struct survey {
 };
 
 /* Reads all rows of `csv`. */
-void survey_read(struct survey *survey, struct csv *csv, const struct layout *layout);
+void survey_read(struct survey *survey, struct csv *csv, const struct layout *layout,
+                 const struct columns *columns);
 void survey_free(struct survey *survey);
 
 /* Reads all objects of a JSON file. `decimals[0]` and `money` are then indexed by attribute. */

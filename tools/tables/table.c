@@ -18,6 +18,15 @@ records_default_state(const struct record_options *options)
     return NULL;
 }
 
+bool
+records_need_deadline_check(const struct records *records)
+{
+    const struct survey *survey = records->csv != NULL ? records->survey : records->items_survey;
+    const char *state = records_default_state(records->options);
+    return survey == NULL || survey->needs_deadline_check ||
+           (state != NULL && columns_state_has_timeouts(&records->columns, bytes_text(state)));
+}
+
 void
 records_report_ignored(const struct records *records, const char *word, struct bytes names)
 {
@@ -295,13 +304,6 @@ apply_maps(struct records *records)
     return true;
 }
 
-static bool
-reopen_table(struct records *records)
-{
-    csv_close(records->csv);
-    return open_csv(records) && apply_maps(records);
-}
-
 static void
 report_lines_above(const struct records *records)
 {
@@ -356,15 +358,16 @@ records_report_missing_values(const struct records *records, const struct survey
     }
 }
 
-/* Reads the whole table to find problems that no single row shows (survey.h), then opens it again
- * at its first row. */
+/* Reads the whole table to find problems that no single row shows (survey.h), then returns to
+ * its first row. */
 static bool
 survey_table(struct records *records)
 {
     struct survey *survey = records->survey = mem_zalloc(sizeof *survey);
     survey->input = records->input;
     survey->selection = &records->selection;
-    survey_read(survey, records->csv, &records->layout);
+    survey_read(survey, records->csv, &records->layout, &records->columns);
+    csv_rewind(records->csv);
     if (survey->header_line != 0) {
         fprintf(stderr,
                 "%s: '%s' has a second header with other columns in line %llu; split the "
@@ -391,18 +394,15 @@ survey_table(struct records *records)
      * other may overlap, so that their items would count twice. */
     if (survey->apart.count > 0 && records->columns.items_count > 0 &&
         !survey->has_repeated_header && !records->options->rows_are_steps) {
-        if (!reopen_table(records)) {
-            return false;
-        }
         records_collect_distant_rows(records);
+        csv_rewind(records->csv);
     }
-    if ((survey->has_joins || records->distant_rows != NULL) && !records->options->rows_are_steps) {
-        if (!reopen_table(records)) {
-            return false;
-        }
+    if ((survey->has_joins || records->distant_rows != NULL) && !records->options->rows_are_steps &&
+        records_has_compared_column(records)) {
         records_compare_rows(records);
+        csv_rewind(records->csv);
     }
-    return reopen_table(records);
+    return true;
 }
 
 int

@@ -1,17 +1,10 @@
 /* Selects the version of the machine with which a record is read. Thread: main. */
-#include <string.h>
-
 #include "records_state.h"
 
 bool
 records_use_machine(struct records *records, const struct machine *machine)
 {
     records->machine = machine;
-    for (uint16_t i = 0; i < machine_state_count(machine); i++) {
-        struct bytes name = machine_state_name(machine, i);
-        mem_free(records->states[i]);
-        records->states[i] = memcpy(mem_zalloc(name.size + 1), name.data, name.size);
-    }
     columns_free(&records->columns);
     return columns_make(&records->columns, machine, records->options);
 }

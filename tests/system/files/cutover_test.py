@@ -78,6 +78,21 @@ class Cutover(harness.Test):
         self.assertEqual(self.load("id,state\nk-1,TRIAL\n---\n").stderr.count("Ignoring line 3"), 1)
         self.assertIn("1 imported", self.load('{"id": "k-2", "state": "TRIAL"}').stdout)
 
+    def test_the_check_finds_a_state_however_it_is_given(self):
+        head, old = "id,state,entered_at\nw-1,ENDED,\n", {"id": "w-2", "entered_at": "2020-01-01"}
+        for text, *options in [
+                (head + "w-2,trial,2020-01-01\n",),
+                (head + "w-2,,2020-01-01\n", "--state=TRIAL"),
+                (head + "w-2,ENDED,2020-01-01\n", "--state=ENDED=TRIAL"),
+                (head + "w-2,,2020-01-01\nw-2,TRIAL,\n",),
+                (json.dumps(old | {"state": "TRIAL"}),),
+                (json.dumps(old), "--state=TRIAL"),
+                (json.dumps(old | {"plan": {"now": "new"}}), "--map=plan.now=state", "--state=new=TRIAL")]:
+            self.assertEqual([one[0] for one in self.expired(text, *options, status=4)], ["w-2"], text)
+
+    def test_each_pass_skips_quoted_lines_above_the_header(self):
+        self.assertIn("1 imported", self.load('"Report\t1\nMay"\nid\tstate\nq-1\tTRIAL\n').stdout)
+
     def test_an_export_shows_which_timeouts_have_fired(self):
         self.cluster.at(1).call("order.create", id="x", machine="plan", attributes={"due_at": now() + DAY})
         self.ctl("order", "transition", "x", "start", "-a", "card=visa")

@@ -3,7 +3,7 @@
 
 #include "calls.h"
 
-enum { DEADLINE_MS_MIN = 60000, REQUESTS_PER_PACKET = 64 };
+enum { DEADLINE_MS_MIN = 60000 };
 
 uint32_t
 bulk_deadline_ms(const struct ctl *ctl)
@@ -25,14 +25,20 @@ bulk_call(struct ctl *ctl, struct qo_request *request)
     return qo_call(ctl->client, request);
 }
 
+struct qo_result *
+bulk_wait(const struct ctl *ctl, struct pending *pending)
+{
+    if (pending_look(pending) == NULL) {
+        qo_flush(ctl->client);
+    }
+    return pending_wait(pending);
+}
+
 static void
 finish_oldest(struct bulk_window *window)
 {
     struct bulk_slot *slot = &window->slots[window->first++ % BULK_WINDOW_MAX];
-    if (pending_look(&slot->pending) == NULL) {
-        qo_flush(window->ctl->client);
-    }
-    struct qo_result *result = pending_wait(&slot->pending);
+    struct qo_result *result = bulk_wait(window->ctl, &slot->pending);
     window->finish(window->context, slot->item, result);
     qo_result_free(result);
 }
@@ -61,7 +67,7 @@ bulk_send(struct bulk_window *window, struct qo_request *request, void *item)
         bulk_drain(window);
         slot->pending.result = qo_call(window->ctl->client, request);
     }
-    if (++window->next % REQUESTS_PER_PACKET == 0) {
+    if (++window->next % BULK_PACKET_REQUESTS == 0) {
         qo_flush(window->ctl->client);
     }
 }

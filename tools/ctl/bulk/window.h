@@ -12,7 +12,7 @@
 #include "ctl.h"
 #include "tools/pending.h"
 
-enum { BULK_WINDOW_MAX = (int)QO_OUTSTANDING_MAX / 2 };
+enum { BULK_WINDOW_MAX = (int)QO_OUTSTANDING_MAX / 2, BULK_PACKET_REQUESTS = 64 };
 
 /* Set the first group of fields, and zero the rest. The client of `ctl` must be open. */
 struct bulk_window {
@@ -39,5 +39,7 @@ void bulk_drain(struct bulk_window *window);
 uint32_t bulk_deadline_ms(const struct ctl *ctl);
 /* Sends one request with that deadline, and waits for its result. The client must be open. */
 struct qo_result *bulk_call(struct ctl *ctl, struct qo_request *request);
+/* Waits for the result of a request that may still be queued (qo_call_queued()). */
+struct qo_result *bulk_wait(const struct ctl *ctl, struct pending *pending);
 
 #endif

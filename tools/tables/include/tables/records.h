@@ -124,6 +124,9 @@ int records_begin(struct records *records, const struct machine *machine);
  * second. */
 bool records_next(struct records *records, struct record *record_out);
 const char *records_failure(const struct records *records);
+/* Returns false if no record is in a state with timeouts, so that a pass to check them can be
+ * omitted. Returns true if the table has ignored rows, which that pass prints before any result. */
+bool records_need_deadline_check(const struct records *records);
 /* Returns to the first record, after records_next() has returned false. The ignored rows are not
  * printed again. */
 void records_rewind(struct records *records);

@@ -88,6 +88,24 @@ queue_event(struct websocket *websocket, const char *event)
     buf_free(&json);
 }
 
+/* Adds `part` to the text line by line, and queues each event at the empty line that ends it. */
+static void
+queue_events(struct websocket *websocket, struct bytes part)
+{
+    struct buf *text = &websocket->text;
+    while (part.size > 0) {
+        const uint8_t *end = memchr(part.data, '\n', part.size);
+        size_t size = end != NULL ? (size_t)(end + 1 - part.data) : part.size;
+        buf_append(text, part.data, size);
+        part = bytes_make(part.data + size, part.size - size);
+        if (text->size >= 2 && memcmp(text->data + text->size - 2, "\n\n", 2) == 0) {
+            buf_put_u8(text, 0);
+            queue_event(websocket, (const char *)text->data);
+            buf_free(text);
+        }
+    }
+}
+
 static void
 read_stream(struct websocket *websocket)
 {
@@ -97,16 +115,7 @@ read_stream(struct websocket *websocket)
     if (size < 0) {
         begin_closing(websocket, endings[outlet_check(websocket->exchange)]);
     } else if (size > 0) {
-        struct buf text = websocket->text;
-        buf_append(&text, part, (size_t)size);
-        buf_put_u8(&text, 0);
-        const char *event = (const char *)text.data;
-        for (const char *end = NULL; (end = strstr(event, "\n\n")) != NULL; event = end + 2) {
-            queue_event(websocket, event);
-        }
-        websocket->text = (struct buf){0};
-        buf_append(&websocket->text, event, strlen(event));
-        buf_free(&text);
+        queue_events(websocket, bytes_make(part, (size_t)size));
     }
 }
 

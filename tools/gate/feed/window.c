@@ -9,6 +9,7 @@
 #include "owners/answers.h"
 #include "tools/print.h"
 #include "tools/results.h"
+#include "wire/reader.h"
 
 const struct frame frame_hidden = {.id = ""};
 
@@ -22,27 +23,28 @@ copy_text(char **at, const char *text)
     return copy;
 }
 
-/* Appends the list for `frame->resources`. */
-static void
+/* Appends the list for `frame->resources`. Returns false if the event has no `levels`. */
+static bool
 list_resources(const struct qo_event *event, struct buf *out)
 {
     struct qo_value value = {0};
-    json_t *levels = qo_event_value(event, "levels", &value) ? json_of_value(&value) : NULL;
-    const char *kind = NULL;
-    json_t *names = NULL;
-    json_object_foreach(levels, kind, names)
-    {
-        buf_append(out, kind, strlen(kind) + 1);
-        for (void *at = json_object_iter(names); at != NULL;
-             at = json_object_iter_next(names, at)) {
-            const char *name = json_object_iter_key(at);
-            buf_append(out, kind, strlen(kind));
+    bool has_levels = qo_event_value(event, "levels", &value);
+    struct wire_reader levels = wire_reader_of(bytes_make(value.raw, value.raw_size));
+    for (uint32_t kinds = wire_read_map(&levels); kinds > 0; kinds--) {
+        struct bytes kind = wire_read_text(&levels);
+        buf_append(out, kind.data, kind.size);
+        buf_put_u8(out, 0);
+        for (uint32_t names = wire_read_map(&levels); names > 0; names--) {
+            struct bytes name = wire_read_text(&levels);
+            (void)wire_skip(&levels, NULL);
+            buf_append(out, kind.data, kind.size);
             buf_put_u8(out, '/');
-            buf_append(out, name, strlen(name) + 1);
+            buf_append(out, name.data, name.size);
+            buf_put_u8(out, 0);
         }
     }
     buf_put_u8(out, 0);
-    json_decref(levels);
+    return has_levels;
 }
 
 struct frame *
@@ -61,7 +63,7 @@ frame_make(const struct qo_event *event)
         &text, bytes_make(map.raw, map.raw_size),
         (struct print_options){.times = time_keys_of("Event"), .offsets = &offsets});
     buf_append(&text, "\n\n", 2);
-    list_resources(event, &resources);
+    bool has_levels = list_resources(event, &resources);
     struct frame *frame =
         mem_alloc(sizeof *frame + offsets.size + text.size + resources.size + strlen(event->id) +
                   strlen(event->machine) + strlen(event->to) + strlen(shard) + 4);
@@ -76,7 +78,7 @@ frame_make(const struct qo_event *event)
         .to = copy_text(&rest, event->to),
         .shard = copy_text(&rest, shard),
         .owners = "",
-        .is_shortened = qo_event_value(event, "shortened", &flag) && flag.boolean,
+        .is_shortened = !has_levels && qo_event_value(event, "shortened", &flag) && flag.boolean,
     };
     frame->resources = memcpy(rest, resources.data, resources.size);
     if (offsets.size > 0) {

@@ -98,19 +98,21 @@ struct sha256
 hash_hmac_sha256(struct bytes key, const struct bytes *parts, size_t count)
 {
     struct sha256 hash;
-    size_t size = sizeof hash.bytes;
+    size_t size = 0;
+    char digest[] = "SHA256";
+    const OSSL_PARAM params[] = {OSSL_PARAM_utf8_string("digest", digest, sizeof digest - 1),
+                                 OSSL_PARAM_END};
     QO_PRE(key.size > 0);
-    EVP_PKEY *signer = EVP_PKEY_new_raw_private_key(EVP_PKEY_HMAC, NULL, key.data, key.size);
-    EVP_MD_CTX *context = EVP_MD_CTX_new();
-    QO_ASSERT(signer != NULL && context != NULL);
-    int ok = EVP_DigestSignInit(context, NULL, EVP_sha256(), NULL, signer);
+    EVP_MAC *mac = EVP_MAC_fetch(NULL, "HMAC", NULL);
+    EVP_MAC_CTX *context = mac != NULL ? EVP_MAC_CTX_new(mac) : NULL;
+    int ok = context != NULL && EVP_MAC_init(context, key.data, key.size, params);
     for (size_t i = 0; i < count; i++) {
-        ok = ok && EVP_DigestSignUpdate(context, parts[i].data, parts[i].size);
+        ok = ok && EVP_MAC_update(context, parts[i].data, parts[i].size);
     }
-    ok = ok && EVP_DigestSignFinal(context, hash.bytes, &size);
+    ok = ok && EVP_MAC_final(context, hash.bytes, &size, sizeof hash.bytes);
     QO_ASSERT(ok && size == sizeof hash.bytes);
-    EVP_MD_CTX_free(context);
-    EVP_PKEY_free(signer);
+    EVP_MAC_CTX_free(context);
+    EVP_MAC_free(mac);
     return hash;
 }
 

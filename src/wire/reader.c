@@ -24,7 +24,8 @@ wire_next(struct wire_reader *reader, struct wire_token *token_out)
     return true;
 }
 
-bool
+/* A client skips a large order several times, and a call for each token would dominate. */
+__attribute__((flatten)) bool
 wire_skip(struct wire_reader *reader, struct bytes *object_out)
 {
     const uint8_t *start = reader->at;

@@ -97,32 +97,61 @@ func (d *Decoder) Int() (int64, error) { return d.mp.DecodeInt64() }
 // List reads the header of a list.
 func (d *Decoder) List() (int, error) { return d.bounded(d.mp.DecodeArrayLen()) }
 
-// Raw reads a value without decoding it. The result is a part of the input.
+// For the codes from msgpcode.Nil to msgpcode.Map32: the size of the number or length that follows.
+// The protocol does not have the types with -1.
+var widths = [32]int{
+	0, -1, 0, 0, 1, 2, 4, -1, -1, -1, 4, 8, 1, 2, 4, 8,
+	1, 2, 4, 8, -1, -1, -1, -1, -1, 1, 2, 4, 2, 4, 2, 4,
+}
+
+// Raw reads a value without decoding it. The result is a part of the input. Each response passes
+// through Raw at least once, so it avoids the library's calls through an interface.
 func (d *Decoder) Raw() (Raw, error) {
-	begin := d.pos
+	data, pos := d.data, d.pos
 	for left := 1; left > 0; left-- {
-		code, err := d.mp.PeekCode()
-		n := 0
+		if pos == len(data) {
+			return nil, io.ErrUnexpectedEOF
+		}
+		code, n := data[pos], uint64(0)
+		pos++
 		switch {
-		case err != nil:
-		case msgpcode.IsString(code) || msgpcode.IsBin(code):
-			_, err = d.bytes()
-		case isList(code):
-			n, err = d.List()
-		case isMap(code):
-			n, err = d.bounded(d.mp.DecodeMapLen())
-			n *= 2
-		case msgpcode.IsExt(code):
-			err = fmt.Errorf("unexpected extension type %#x", code)
+		case msgpcode.IsFixedNum(code):
+			continue
+		case msgpcode.IsFixedString(code):
+			n = uint64(code & msgpcode.FixedStrMask)
+		case code < msgpcode.Nil:
+			n = uint64(code & msgpcode.FixedMapMask)
+		case widths[code-msgpcode.Nil] < 0:
+			return nil, fmt.Errorf("unexpected extension type %#x", code)
+		case widths[code-msgpcode.Nil] > len(data)-pos:
+			return nil, io.ErrUnexpectedEOF
 		default:
-			err = d.mp.Skip()
+			for end := pos + widths[code-msgpcode.Nil]; pos < end; pos++ {
+				n = n<<8 | uint64(data[pos])
+			}
 		}
-		if err != nil {
-			return nil, err
+		switch {
+		case code >= msgpcode.Float && code <= msgpcode.Int64:
+		case n > uint64(len(data)-pos):
+			return nil, io.ErrUnexpectedEOF
+		case isMap(code):
+			left += 2 * int(n)
+		case isList(code):
+			left += int(n)
+		default:
+			pos += int(n)
 		}
-		left += n
 	}
-	return d.data[begin:d.pos], nil
+	raw := data[d.pos:pos]
+	d.pos = pos
+	return raw, nil
+}
+
+func (d *Decoder) peek() (byte, error) {
+	if d.pos == len(d.data) {
+		return 0, io.ErrUnexpectedEOF
+	}
+	return d.data[d.pos], nil
 }
 
 func isList(code byte) bool {
@@ -156,7 +185,7 @@ func (d *Decoder) string() (string, error) {
 }
 
 func (d *Decoder) value(v reflect.Value, at place) error {
-	code, err := d.mp.PeekCode()
+	code, err := d.peek()
 	switch kind, l := v.Kind(), layoutOf(v.Type()); {
 	case err != nil:
 	case at.depth > depthMax:
@@ -221,7 +250,7 @@ func (d *Decoder) setNatural(v reflect.Value, at place) error {
 
 // natural reads a value for an interface. Attributes are most of an order, so it avoids reflection.
 func (d *Decoder) natural(at place) (any, error) {
-	switch code, err := d.mp.PeekCode(); {
+	switch code, err := d.peek(); {
 	case err != nil:
 		return nil, err
 	case at.depth > depthMax:

@@ -51,7 +51,7 @@ class TakeProxy:
     def forward_requests(self, client, node):
         for kind, msgid, method, [params] in messages(client):
             if method == "order.take":
-                self.takes[params["machine"]].append(params)
+                self.takes[params["machine"]].append(dict(params))
                 if params["machine"] in self.scanning:
                     self.answer(client, msgid, SCANNING, None)
                     continue

@@ -70,6 +70,16 @@ class Retries(Proxied):
             self.assertEqual((take.get("failed"), take["retry_ms"]),
                              (options.get("failed", "give_back"), schedule))
 
+    @scenario()
+    def test_an_open_take_delays_the_end_only_briefly(self, queue):
+        queue.work(concurrency=2)
+        yield
+        queue.job()
+        yield from self.expect_take(queue, lambda take: take["wait_ms"] == 500, "a take with a short wait")
+        queue.finish()
+        yield
+        queue.expect_end(jobs=1)
+
     @scenario(orders=11)
     def test_poison_jobs_do_not_delay_a_good_order(self, queue):
         queue.work(fail_first=10, retry_ms=[HOUR_MS], wait_for_retries=False)

@@ -26,6 +26,7 @@ from .retries import Retries
 # All times are in seconds. A shutdown waits for the open take, so its two limits are short.
 TAKE_WAIT = 2.0  # For an order.
 TAKE_TIMEOUT = 10.0  # For the cluster.
+BUSY_TAKE_WAIT = 0.5  # The minimum while jobs or retries are pending, so that a short `wait` cannot spin.
 TAKE_LIMIT = 100  # The protocol's limit for the orders of one take.
 
 _log = logging.getLogger("quorder")
@@ -174,9 +175,10 @@ class QueueWorker:
         """Takes orders for the free slots. Returns False if the worker has been idle for `wait`."""
         sent_at, is_trial = clock.now(), self.breaker.is_open()
         end = FOREVER if self.busy or self.retries.pending else self.idle_since + self.settings.wait
+        wait = max(self.settings.wait, BUSY_TAKE_WAIT) if end == FOREVER else max(0.0, end - sent_at)
         params = dict(self.settings.take, **self.retries.take_params(),
                       limit=1 if is_trial else min(self.settings.concurrency - len(self.busy), TAKE_LIMIT),
-                      wait_ms=round(1000 * max(0.0, min(end - sent_at, TAKE_WAIT))) or None)
+                      wait_ms=round(1000 * min(wait, TAKE_WAIT)) or None)
         fence = Fence(self.working_since)
         taken = await self.ask("order.take", params, fence)
         if taken is None:

@@ -23,6 +23,9 @@ final class QueueWorker {
   private static final long MAX_WAIT_MS = 2_000;
   static final long MAX_CALL_MS = 10_000;
 
+  /** The shortest wait while jobs or retries are pending, so that a short timeout cannot spin. */
+  private static final long BUSY_WAIT_MS = 500;
+
   /** The pause before a call is repeated. Without a valid token, calls fail at once. */
   static final long OUTAGE_PAUSE_MS = 200;
 
@@ -189,7 +192,8 @@ final class QueueWorker {
   private boolean takeOrders() {
     long start = Clock.now();
     long end = idleEnd();
-    take.with("wait_ms", Math.clamp(end - start, 0, MAX_WAIT_MS));
+    long wait = end == Clock.NEVER ? Math.max(idleMillis, BUSY_WAIT_MS) : end - start;
+    take.with("wait_ms", Math.clamp(wait, 0, MAX_WAIT_MS));
     int free = countFreeSlots();
     boolean isTrial = breaker.isOpen();
     if (start < breaker.nextStart() && !loop.isClosed()) {

@@ -33,7 +33,7 @@ AWKWARD = [
     "", *("x" * size for size in (31, 32, 64, 65, SKU_BYTES_MAX, 255, 256)), "茶" * (SKU_BYTES_MAX // 3),
 ]
 LONGEST = BOM + "x" * 65_500  # Nearly fills an order.
-RANDOM_KEYS = 30
+RANDOM_KEYS = 98 - len(AWKWARD)  # One take returns all orders, and its limit is 100.
 ALPHABETS = (string.ascii_letters + string.digits + "_.:-", string.digits, f"a_ é茶😀{BOM}")
 
 

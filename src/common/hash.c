@@ -100,8 +100,7 @@ hash_hmac_sha256(struct bytes key, const struct bytes *parts, size_t count)
     struct sha256 hash;
     size_t size = 0;
     char digest[] = "SHA256";
-    const OSSL_PARAM params[] = {OSSL_PARAM_utf8_string("digest", digest, sizeof digest - 1),
-                                 OSSL_PARAM_END};
+    OSSL_PARAM params[] = {OSSL_PARAM_construct_utf8_string("digest", digest, 0), OSSL_PARAM_END};
     QO_PRE(key.size > 0);
     EVP_MAC *mac = EVP_MAC_fetch(NULL, "HMAC", NULL);
     EVP_MAC_CTX *context = mac != NULL ? EVP_MAC_CTX_new(mac) : NULL;

@@ -88,34 +88,26 @@ queue_event(struct websocket *websocket, const char *event)
     buf_free(&json);
 }
 
-/* Adds `part` to the text line by line, and queues each event at the empty line that ends it. */
+/* Collects the text line by line, and queues each event at the empty line that ends it. */
 static void
-queue_events(struct websocket *websocket, struct bytes part)
+read_stream(struct websocket *websocket)
 {
+    char part[GATE_STREAM_TURN_BYTES];
     struct buf *text = &websocket->text;
-    while (part.size > 0) {
-        const uint8_t *end = memchr(part.data, '\n', part.size);
-        size_t size = end != NULL ? (size_t)(end + 1 - part.data) : part.size;
-        buf_append(text, part.data, size);
-        part = bytes_make(part.data + size, part.size - size);
+    ssize_t size = websocket->read(websocket->context, 0, part, sizeof part);
+    websocket->is_waiting = size == 0;
+    if (size < 0) {
+        begin_closing(websocket, endings[outlet_check(websocket->exchange)]);
+    }
+    for (ssize_t at = 0, next = 0; at < size; at = next) {
+        const char *end = memchr(part + at, '\n', (size_t)(size - at));
+        next = end != NULL ? end + 1 - part : size;
+        buf_append(text, part + at, (size_t)(next - at));
         if (text->size >= 2 && memcmp(text->data + text->size - 2, "\n\n", 2) == 0) {
             buf_put_u8(text, 0);
             queue_event(websocket, (const char *)text->data);
             buf_free(text);
         }
-    }
-}
-
-static void
-read_stream(struct websocket *websocket)
-{
-    char part[GATE_STREAM_TURN_BYTES];
-    ssize_t size = websocket->read(websocket->context, 0, part, sizeof part);
-    websocket->is_waiting = size == 0;
-    if (size < 0) {
-        begin_closing(websocket, endings[outlet_check(websocket->exchange)]);
-    } else if (size > 0) {
-        queue_events(websocket, bytes_make(part, (size_t)size));
     }
 }
 

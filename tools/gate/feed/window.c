@@ -23,12 +23,12 @@ copy_text(char **at, const char *text)
     return copy;
 }
 
-/* Appends the list for `frame->resources`. Returns false if the event has no `levels`. */
-static bool
+/* Appends the list for `frame->resources`. */
+static void
 list_resources(const struct qo_event *event, struct buf *out)
 {
     struct qo_value value = {0};
-    bool has_levels = qo_event_value(event, "levels", &value);
+    (void)qo_event_value(event, "levels", &value);
     struct wire_reader levels = wire_reader_of(bytes_make(value.raw, value.raw_size));
     for (uint32_t kinds = wire_read_map(&levels); kinds > 0; kinds--) {
         struct bytes kind = wire_read_text(&levels);
@@ -44,7 +44,6 @@ list_resources(const struct qo_event *event, struct buf *out)
         }
     }
     buf_put_u8(out, 0);
-    return has_levels;
 }
 
 struct frame *
@@ -63,7 +62,7 @@ frame_make(const struct qo_event *event)
         &text, bytes_make(map.raw, map.raw_size),
         (struct print_options){.times = time_keys_of("Event"), .offsets = &offsets});
     buf_append(&text, "\n\n", 2);
-    bool has_levels = list_resources(event, &resources);
+    list_resources(event, &resources);
     struct frame *frame =
         mem_alloc(sizeof *frame + offsets.size + text.size + resources.size + strlen(event->id) +
                   strlen(event->machine) + strlen(event->to) + strlen(shard) + 4);
@@ -78,7 +77,7 @@ frame_make(const struct qo_event *event)
         .to = copy_text(&rest, event->to),
         .shard = copy_text(&rest, shard),
         .owners = "",
-        .is_shortened = !has_levels && qo_event_value(event, "shortened", &flag) && flag.boolean,
+        .is_shortened = qo_event_value(event, "shortened", &flag) && flag.boolean,
     };
     frame->resources = memcpy(rest, resources.data, resources.size);
     if (offsets.size > 0) {

@@ -33,11 +33,10 @@ class Decoder {
   value(isKey = false) {
     const bytes = this.#bytes;
     const type = bytes[this.#at++];
-    if (type < 0x80) return type; // positive fixint
+    if (type < 0x80 || type >= 0xe0) return (type << 24) >> 24; // fixint
     if (type < 0x90) return this.#map(type - 0x80); // fixmap
     if (type < 0xa0) return this.#list(type - 0x90); // fixarray
     if (type < 0xc0) return this.#string(type - 0xa0, isKey); // fixstr
-    if (type >= 0xe0) return type - 0x100; // negative fixint
     if (type >= 0xde) return this.#map(this.#unsigned(2 << (type - 0xde)));
     if (type >= 0xdc) return this.#list(this.#unsigned(2 << (type - 0xdc)));
     if (type >= 0xd9) return this.#string(this.#unsigned(1 << (type - 0xd9)), isKey);
@@ -52,12 +51,9 @@ class Decoder {
 
   /** @param {boolean} isSigned */
   #integer64(isSigned) {
-    const bytes = this.#bytes;
     const at = this.#take(8);
-    const high = isSigned ? bytes.readInt32BE(at) : bytes.readUInt32BE(at);
-    const number = high * 2 ** 32 + bytes.readUInt32BE(at + 4);
-    if (Number.isSafeInteger(number)) return number;
-    return isSigned ? bytes.readBigInt64BE(at) : bytes.readBigUInt64BE(at);
+    const big = isSigned ? this.#bytes.readBigInt64BE(at) : this.#bytes.readBigUInt64BE(at);
+    return Number.isSafeInteger(Number(big)) ? Number(big) : big;
   }
 
   /** @param {number} size @param {boolean} isKey */
@@ -69,11 +65,9 @@ class Decoder {
     for (let i = 0; i < size; i++) hash = Math.imul(hash ^ bytes[at + i], 0x9e3779b1);
     const slot = (hash >>> 16) % CACHED_KEYS;
     const cached = cachedKeys[slot];
-    if (cached.length === size) {
-      let same = 0;
-      while (same < size && cached.charCodeAt(same) === bytes[at + same]) same++;
-      if (same === size) return cached;
-    }
+    let same = 0;
+    while (same < cached.length && same < size && cached.charCodeAt(same) === bytes[at + same]) same++;
+    if (same === size && cached.length === size) return cached;
     const key = bytes.toString(undefined, at, at + size);
     if (key.length === size) cachedKeys[slot] = key;
     return key;

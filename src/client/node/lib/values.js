@@ -201,10 +201,7 @@ function fromWire(value, named = 0) {
   if (value === null || typeof value !== 'object' || named === Infinity || isBytes(value)) return value;
   if (Array.isArray(value)) return value.map((item) => fromWire(item, named));
   if (named > 0) {
-    for (const key of Object.keys(value)) {
-      const item = value[key];
-      if (typeof item === 'object') value[key] = fromWire(item, named - 1);
-    }
+    for (const key of Object.keys(value)) value[key] = fromWire(value[key], named - 1);
     return value;
   }
   /** @type {Record<string, unknown>} */

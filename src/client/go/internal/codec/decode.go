@@ -97,8 +97,7 @@ func (d *Decoder) Int() (int64, error) { return d.mp.DecodeInt64() }
 // List reads the header of a list.
 func (d *Decoder) List() (int, error) { return d.bounded(d.mp.DecodeArrayLen()) }
 
-// For the codes from msgpcode.Nil to msgpcode.Map32: the size of the number or length that follows.
-// The protocol does not have the types with -1.
+// The size of the number or length after each code from msgpcode.Nil on, or -1 if the code is invalid.
 var widths = [32]int{
 	0, -1, 0, 0, 1, 2, 4, -1, -1, -1, 4, 8, 1, 2, 4, 8,
 	1, 2, 4, 8, -1, -1, -1, -1, -1, 1, 2, 4, 2, 4, 2, 4,
@@ -107,7 +106,7 @@ var widths = [32]int{
 // Raw reads a value without decoding it. The result is a part of the input. Each response passes
 // through Raw at least once, so it avoids the library's calls through an interface.
 func (d *Decoder) Raw() (Raw, error) {
-	data, pos := d.data, d.pos
+	data, begin, pos := d.data, d.pos, d.pos
 	for left := 1; left > 0; left-- {
 		if pos == len(data) {
 			return nil, io.ErrUnexpectedEOF
@@ -142,16 +141,8 @@ func (d *Decoder) Raw() (Raw, error) {
 			pos += int(n)
 		}
 	}
-	raw := data[d.pos:pos]
 	d.pos = pos
-	return raw, nil
-}
-
-func (d *Decoder) peek() (byte, error) {
-	if d.pos == len(d.data) {
-		return 0, io.ErrUnexpectedEOF
-	}
-	return d.data[d.pos], nil
+	return data[begin:pos], nil
 }
 
 func isList(code byte) bool {
@@ -185,7 +176,7 @@ func (d *Decoder) string() (string, error) {
 }
 
 func (d *Decoder) value(v reflect.Value, at place) error {
-	code, err := d.peek()
+	code, err := d.mp.PeekCode()
 	switch kind, l := v.Kind(), layoutOf(v.Type()); {
 	case err != nil:
 	case at.depth > depthMax:
@@ -250,7 +241,7 @@ func (d *Decoder) setNatural(v reflect.Value, at place) error {
 
 // natural reads a value for an interface. Attributes are most of an order, so it avoids reflection.
 func (d *Decoder) natural(at place) (any, error) {
-	switch code, err := d.peek(); {
+	switch code, err := d.mp.PeekCode(); {
 	case err != nil:
 		return nil, err
 	case at.depth > depthMax:

@@ -126,7 +126,7 @@ func (e *Encoder) quoted(v reflect.Value, at place) error {
 
 // quoted reads a number or a bool, with or without a string around it.
 func (d *Decoder) quoted(v reflect.Value, at place) error {
-	if code, err := d.peek(); err != nil || !msgpcode.IsString(code) {
+	if code, err := d.mp.PeekCode(); err != nil || !msgpcode.IsString(code) {
 		return d.value(v, at)
 	}
 	text, err := d.bytes()

@@ -22,9 +22,7 @@ final class QueueWorker {
   // A shutdown waits for the open take, which may still bring an order. These times limit it.
   private static final long MAX_WAIT_MS = 2_000;
   static final long MAX_CALL_MS = 10_000;
-
-  /** The shortest wait while jobs or retries are pending, so that a short timeout cannot spin. */
-  private static final long BUSY_WAIT_MS = 500;
+  private static final long BUSY_WAIT_MS = 500; // The minimum during jobs, to avoid spinning.
 
   /** The pause before a call is repeated. Without a valid token, calls fail at once. */
   static final long OUTAGE_PAUSE_MS = 200;

@@ -22,9 +22,8 @@ exports.CONNECTION_CALLS = 894;
 exports.UNSENT_BYTES = 4 * 1_048_576; // Bytes that one socket has not accepted yet.
 exports.DEADLINE = 24 * 3_600_000; // The longest time for one call.
 exports.LATE_IDS = 1_024; // Request ids that are remembered after an unknown outcome (late.js).
-exports.CACHED_KEYS = 16_384; // Keys of maps that decode.js keeps as strings. At most 65,536.
+exports.CACHED_KEYS = 16_384; // Keys of maps that keys.js keeps as strings. At most 65,536.
 exports.CACHED_KEY_BYTES = 64; // The longest such key.
-exports.RECORD_KEYS = 32; // A map with more keys is decoded as a hash table.
 exports.REDIRECTS = 2; // Consecutive redirects that are followed without a pause.
 
 exports.TICK = 100; // How often the connections are checked.

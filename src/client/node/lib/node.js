@@ -2,11 +2,10 @@
 'use strict';
 
 const { Cutter } = require('./cutter.js');
-const { Decoder } = require('./decode.js');
 const { backoff } = require('./judge.js');
 const limits = require('./limits.js');
 const { dns, monotonic, net, setImmediate } = require('./system.js');
-const { encodeNotification, Message } = require('./values.js');
+const { decodeMessage, encodeNotification, Message } = require('./values.js');
 
 /**
  * A request that the node has not answered yet, found by its msgid.
@@ -192,7 +191,7 @@ class Node {
       try {
         cutter.add(chunk);
         for (let message = cutter.next(); message && this.#socket === socket; message = cutter.next()) {
-          const why = this.#take(new Decoder(message).value());
+          const why = this.#take(decodeMessage(message));
           if (why) this.#loseIf(socket, why);
         }
       } catch (error) {

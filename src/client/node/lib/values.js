@@ -1,9 +1,10 @@
-// Converts JavaScript values to MessagePack without loss, and decoded results for the application.
+// Converts JavaScript values to MessagePack and back without loss. Integers beyond 2^53 are BigInt,
 // `undefined` never becomes nil, and values without an exact MessagePack form are rejected.
 'use strict';
 
-const { Encoder } = require('@msgpack/msgpack');
+const { Decoder, Encoder } = require('@msgpack/msgpack');
 const { BadRequest } = require('./errors.js');
+const { keyDecoder } = require('./keys.js');
 const { MESSAGE_BYTES, NESTING } = require('./limits.js');
 const { types } = require('./system.js');
 
@@ -163,6 +164,62 @@ function encodeNotification(method, params) {
   return encoder.encode([2, method, [params]]);
 }
 
+// The library's decoder changes or rejects valid data: it drops a leading U+FEFF from long strings, and throws
+// at keys such as `__proto__` and `constructor`. For such a message, rawDecoder hides all strings from the
+// library: values stay bytes, and keys get a prefix. That is slower, but needs no list of the rejected keys.
+const BYTE_ORDER_MARK = Buffer.from('\uFEFF');
+const KEY_PREFIX = '.';
+const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
+const decoder = new Decoder({ useBigInt64: true, keyDecoder });
+const rawDecoder = new Decoder({
+  useBigInt64: true,
+  rawStrings: true,
+  keyDecoder: {
+    canBeCached: () => true,
+    decode: (bytes, at, size) => KEY_PREFIX + utf8.decode(bytes.subarray(at, at + size)),
+  },
+});
+
+/**
+ * Restores the strings and keys in the output of rawDecoder.
+ * @param {any} value
+ * @returns {any}
+ */
+function restoreStrings(value) {
+  if (value === null || typeof value !== 'object') return value;
+  if (isBytes(value)) return utf8.decode(value);
+  if (Array.isArray(value)) return value.map(restoreStrings);
+  return Object.fromEntries(
+    Object.entries(value).map(([key, item]) => [key.slice(KEY_PREFIX.length), restoreStrings(item)]),
+  );
+}
+
+/** @param {Buffer} encoded */
+function decodeRaw(encoded) {
+  const raw = /** @type {any} */ (rawDecoder.decode(encoded));
+  // Strings and binary values now look alike. Only the key `bytes` of a result can be binary.
+  const bytes = raw?.[3]?.[`${KEY_PREFIX}bytes`];
+  const message = restoreStrings(raw);
+  if (isBytes(bytes)) message[3].bytes = bytes;
+  return message;
+}
+
+/**
+ * @param {Buffer} encoded one complete message
+ * @returns {unknown}
+ */
+function decodeMessage(encoded) {
+  let message;
+  try {
+    message = encoded.includes(BYTE_ORDER_MARK) ? decodeRaw(encoded) : decoder.decode(encoded);
+  } catch {
+    message = decodeRaw(encoded); // Throws again if the message is invalid.
+  }
+  const result = message?.[3];
+  if (isBytes(result?.bytes)) result.bytes = Buffer.from(result.bytes); // A copy, not a view of the input.
+  return message;
+}
+
 const KEYS_WITH_NAMES = new Set([
   'after', 'attributes', 'before', 'chosen', 'headers', 'limits', 'match', 'reasons', 'states', 'store',
 ]);
@@ -192,16 +249,24 @@ function toCamelCase(key) {
 }
 
 /**
- * Converts the protocol's keys in a decoded value to camelCase. Maps of names are not copied.
+ * Converts a decoded value for the application: a BigInt becomes a number if that loses no precision, and the
+ * protocol's keys become camelCase. Maps of names can be large, so they are converted in place.
  * @param {any} value
  * @param {number} [named] the depth down to which keys are not converted: see depthOfNames()
  * @returns {any}
  */
 function fromWire(value, named = 0) {
-  if (value === null || typeof value !== 'object' || named === Infinity || isBytes(value)) return value;
+  if (typeof value === 'bigint') {
+    const number = Number(value);
+    return Number.isSafeInteger(number) ? number : value;
+  }
+  if (value === null || typeof value !== 'object' || isBytes(value)) return value;
   if (Array.isArray(value)) return value.map((item) => fromWire(item, named));
   if (named > 0) {
-    for (const key of Object.keys(value)) value[key] = fromWire(value[key], named - 1);
+    for (const key of Object.keys(value)) {
+      const item = value[key];
+      if (typeof item === 'object' || typeof item === 'bigint') value[key] = fromWire(item, named - 1);
+    }
     return value;
   }
   /** @type {Record<string, unknown>} */
@@ -248,5 +313,5 @@ function copyParams(params) {
 }
 
 module.exports = {
-  copyOperations, copyParams, encodeNotification, fromWire, isDate, isTime, Message, setOwn, toParams,
+  copyOperations, copyParams, decodeMessage, encodeNotification, fromWire, isDate, isTime, Message, toParams,
 };

@@ -50,6 +50,7 @@ test('values are returned as they were sent', async () => {
 });
 
 test('a leading U+FEFF is part of a string', async () => {
+  // The library's decoder has separate paths for cached keys, short strings and long ones.
   const strings = [0, 20, 300].map((length) => `\uFEFF${'x'.repeat(length)}`);
   const attributes = { many: strings, extra: Object.fromEntries(strings.map((one) => [one, one])) };
   const id = await order();
@@ -57,7 +58,7 @@ test('a leading U+FEFF is part of a string', async () => {
   assert.deepEqual((await q.get(id)).attributes, attributes);
 });
 
-test('keys such as __proto__ are returned, next to large integers', async () => {
+test('keys that the MessagePack library rejects are returned, next to large integers', async () => {
   for (const key of ['__proto__', 'constructor', 'prototype']) {
     const attributes = { count: 2n ** 63n - 1n, extra: { [key]: [{ [key]: -(2n ** 63n) }, 2 ** 40] } };
     const id = await order();

@@ -151,32 +151,6 @@ func TestValuesThatDoNotFitAreErrors(t *testing.T) {
 	}
 }
 
-func TestRawEndsWithItsValue(t *testing.T) {
-	d := NewDecoder()
-	for _, value := range []string{
-		"\x7f", "\xe0", "\xc0", "\xc2", "\xc3", "\xa1x", "\x91\x90", "\x81\xa0\x80",
-		"\xc4\x01x", "\xc5\x00\x01x", "\xc6\x00\x00\x00\x01x", "\xca1234", "\xcb12345678",
-		"\xcc1", "\xcd12", "\xce1234", "\xcf12345678", "\xd01", "\xd112", "\xd21234", "\xd312345678",
-		"\xd9\x01x", "\xda\x00\x01x", "\xdb\x00\x00\x00\x01x",
-		"\xdc\x00\x011", "\xdd\x00\x00\x00\x011", "\xde\x00\x01\xa01", "\xdf\x00\x00\x00\x01\xa01",
-	} {
-		d.Reset([]byte(value + "more"))
-		if raw, err := d.Raw(); err != nil || string(raw) != value || d.Offset() != len(value) {
-			t.Errorf("%x: got %x, %v", value, raw, err)
-		}
-		d.Reset([]byte(value[:len(value)-1]))
-		if _, err := d.Raw(); !errors.Is(err, io.ErrUnexpectedEOF) {
-			t.Errorf("%x without its last byte: %v", value, err)
-		}
-	}
-	for _, code := range []byte("\xc1\xc7\xc8\xc9\xd4\xd5\xd6\xd7\xd8") {
-		d.Reset([]byte{code})
-		if _, err := d.Raw(); err == nil || errors.Is(err, io.ErrUnexpectedEOF) {
-			t.Errorf("%#x: %v", code, err)
-		}
-	}
-}
-
 // A connection relies on this error to wait for the rest of a message.
 func TestEveryPrefixIsIncomplete(t *testing.T) {
 	var data Raw

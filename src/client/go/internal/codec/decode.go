@@ -97,52 +97,32 @@ func (d *Decoder) Int() (int64, error) { return d.mp.DecodeInt64() }
 // List reads the header of a list.
 func (d *Decoder) List() (int, error) { return d.bounded(d.mp.DecodeArrayLen()) }
 
-// The size of the number or length after each code from msgpcode.Nil on, or -1 if the code is invalid.
-var widths = [32]int{
-	0, -1, 0, 0, 1, 2, 4, -1, -1, -1, 4, 8, 1, 2, 4, 8,
-	1, 2, 4, 8, -1, -1, -1, -1, -1, 1, 2, 4, 2, 4, 2, 4,
-}
-
-// Raw reads a value without decoding it. The result is a part of the input. Each response passes
-// through Raw at least once, so it avoids the library's calls through an interface.
+// Raw reads a value without decoding it. The result is a part of the input.
 func (d *Decoder) Raw() (Raw, error) {
-	data, begin, pos := d.data, d.pos, d.pos
+	begin := d.pos
 	for left := 1; left > 0; left-- {
-		if pos == len(data) {
-			return nil, io.ErrUnexpectedEOF
-		}
-		code, n := data[pos], uint64(0)
-		pos++
+		code, err := d.mp.PeekCode()
+		n := 0
 		switch {
-		case msgpcode.IsFixedNum(code):
-			continue
-		case msgpcode.IsFixedString(code):
-			n = uint64(code & msgpcode.FixedStrMask)
-		case code < msgpcode.Nil:
-			n = uint64(code & msgpcode.FixedMapMask)
-		case widths[code-msgpcode.Nil] < 0:
-			return nil, fmt.Errorf("unexpected extension type %#x", code)
-		case widths[code-msgpcode.Nil] > len(data)-pos:
-			return nil, io.ErrUnexpectedEOF
-		default:
-			for end := pos + widths[code-msgpcode.Nil]; pos < end; pos++ {
-				n = n<<8 | uint64(data[pos])
-			}
-		}
-		switch {
-		case code >= msgpcode.Float && code <= msgpcode.Int64:
-		case n > uint64(len(data)-pos):
-			return nil, io.ErrUnexpectedEOF
-		case isMap(code):
-			left += 2 * int(n)
+		case err != nil:
+		case msgpcode.IsString(code) || msgpcode.IsBin(code):
+			_, err = d.bytes()
 		case isList(code):
-			left += int(n)
+			n, err = d.List()
+		case isMap(code):
+			n, err = d.bounded(d.mp.DecodeMapLen())
+			n *= 2
+		case msgpcode.IsExt(code):
+			err = fmt.Errorf("unexpected extension type %#x", code)
 		default:
-			pos += int(n)
+			err = d.mp.Skip()
 		}
+		if err != nil {
+			return nil, err
+		}
+		left += n
 	}
-	d.pos = pos
-	return data[begin:pos], nil
+	return d.data[begin:d.pos], nil
 }
 
 func isList(code byte) bool {

@@ -26,7 +26,8 @@ def unreadable(table):
     aside = table.rename(table.parents[2] / table.name)
     table.symlink_to(table.name)
     yield
-    aside.replace(table)
+    if table.is_symlink():  # Otherwise a compaction has deleted it.
+        aside.replace(table)
 
 
 class Restart(damage_test.Damage):
@@ -66,17 +67,27 @@ class Restart(damage_test.Damage):
         has_one_block = damage_test.properties_of(tables[late])["rocksdb.num.data.blocks"] == b"\1"
         return None if steps < UNSAVED_STEPS or has_one_block else (early, late)
 
+    def kill_during_a_pass(self, record):
+        """Returns the chosen tables. Returns None, without a kill, if a compaction has replaced the late one,
+        because the node can seem settled between two compactions."""
+        early, late = harness.eventually(self.choose_tables, what="a table late in the pass")
+        passes = self.logged(1, "store_scrubbed")
+        with contextlib.suppress(FileNotFoundError), unreadable(late):
+            record.unlink()
+            harness.eventually(lambda: self.logged(1, "scrub_failed") or
+                               self.logged(1, "store_scrubbed") > passes, what="the pass at the late table")
+            if self.logged(1, "scrub_failed"):
+                self.cluster.kill(1)
+                return early, late
+        return None
+
     def test_the_pass_resumes_and_finds_the_damage_ahead_of_it(self):
         record = self.cluster.data(1) / "store" / "scrub"
         harness.eventually(record.exists, what="the first pass")
         self.events = 0
         self.create(UNSAVED_STEPS * 16, STEP_BYTES // 32)  # A note is stored in its order and in its event.
-        early, late = harness.eventually(self.choose_tables, what="a table late in the pass")
+        early, late = harness.eventually(lambda: self.kill_during_a_pass(record), what="an interrupted pass")
         passes = self.logged(1, "store_scrubbed")
-        with unreadable(late):
-            record.unlink()
-            harness.eventually(lambda: self.logged(1, "scrub_failed"), what="the pass at the late table")
-            self.cluster.kill(1)
         self.flip_at(early, 0)
         self.flip_at(late, 0)
 

@@ -151,6 +151,7 @@ class Erasures(Repairing):
                  more="forget: 90d\nmigrate: {attributes: {address: street}}")
         self.call("order.amend", "early", machine_version=3, migration=True, reason="rename")
         self.assertEqual(self.repair("--erased", "timer", *node)["repaired"], 1)
+        self.assertIn("never restores the erased values", self.run_repair("--erased", "timer", *node).stdout)
         self.assertEqual(self.values("street"), {"early": "early Road"})
 
     def test_the_test_node_has_its_own_credentials(self):
@@ -185,13 +186,35 @@ class Erasures(Repairing):
         self.create_people("a")
         pki = Pki(self.folder / "pki")
         pki.issue("node", extensions=["subjectAltName=DNS:copy.example.org"])
+        pki.issue("ca", extensions=["basicConstraints=critical,CA:TRUE"])
+        pki.issue("repairer", issuer="ca")
         node = self.start_test_node("--tls-cert-file", pki.cert("node"), "--tls-key-file", pki.key("node"),
-                                    "--tls-required", "false")
+                                    "--tls-client-ca-file", pki.cert("ca"), "--tls-required", "false")
         self.forget("cleanup", "a")
         tls = {"QUORDER_FROM_CA_FILE": str(pki.cert("node"))}
         self.assertIn("certificate", self.run_repair(*WRONG, *node, "-t", "1s", env=tls, status=3).stderr)
-        self.run_repair(*WRONG, *node, env=tls | {"QUORDER_FROM_SERVER_NAME": "copy.example.org"})
+        tls["QUORDER_FROM_SERVER_NAME"] = "copy.example.org"
+        self.run_repair(*WRONG, *node, "--dry-run", env=tls)
+
+        harness.ctl("-e", node[1], "--secret-file", node[3], "cluster", "open", "--without-report")
+        bare = (*WRONG, *node[:2], *node[4:])
+        self.run_repair(*bare, env=tls, status=7)
+        self.run_repair(*bare, env=tls | {"QUORDER_FROM_CERT_FILE": str(pki.cert("repairer")),
+                                          "QUORDER_FROM_KEY_FILE": str(pki.key("repairer"))})
         self.assertEqual(self.values("address"), {"a": "a Road"})
+
+    def test_a_staging_copy_is_rejected(self):
+        self.put(PERSON, MOVE)
+        self.create("a", address="Hill Road")
+        node = self.start_test_node()
+        for words in (("cluster", "open", "--without-report"), ("timeouts", "resume"),
+                      ("order", "transition", self.id_of("a"), "move", "-a", "address=Test Road")):
+            harness.ctl("-e", node[1], "--secret-file", node[3], *words)
+        self.send("a", "close")
+        self.forget("cleanup", "a")
+        result = self.run_repair(*WRONG, *node, status=None)
+        self.assertEqual((result.returncode, self.values("address")), (2, {}))
+        self.assertIn("staging", result.stderr)
 
     def test_only_a_copy_is_a_test_node(self):
         self.put(PERSON)

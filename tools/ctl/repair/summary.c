@@ -188,7 +188,7 @@ print_repair_sentences(const struct repair *run)
                    ? " --erased needs the exact reason of the event @forget in `order history`."
                    : "");
     }
-    printf("Not repaired: %s.\n", describe_losses(run));
+    printf("This command never restores %s.\n", describe_losses(run));
 }
 
 static void

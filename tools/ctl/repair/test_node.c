@@ -107,6 +107,22 @@ shares_versions(const struct repair *run, const json_t *versions)
     return is_shared;
 }
 
+/* Events do not show whether they are from before the restore. But a restored node starts paused,
+ * and a copy that is in use has resumed its timeouts. Call this after a linearizable read. */
+static void
+require_pause(struct repair *run, struct ctl *side)
+{
+    json_t *status = repair_read(run, side, "cluster.status", NULL);
+    if (run->status == EXIT_OK && !json_is_true(json_object_get(status, "timeouts_paused"))) {
+        fprintf(stderr,
+                "--from: the timeouts of %s are running, as in a staging cluster, so its orders "
+                "may differ from the backup. Restore a new test node, without --open.\n",
+                side->node);
+        run->status = EXIT_USAGE;
+    }
+    json_decref(status);
+}
+
 void
 test_node_verify(struct repair *run, const json_t *hello)
 {
@@ -129,6 +145,7 @@ test_node_verify(struct repair *run, const json_t *hello)
     json_t *page = repair_read(run, side, "order.list",
                                json_pack("{s:s, s:i}", "machine", run->machine, "limit", 1));
     run->test_node.last_seq = (uint64_t)json_integer_at(page, "applied_seq");
+    require_pause(run, side);
     json_decref(page);
     json_decref(versions);
     json_decref(own);

@@ -22,7 +22,7 @@ struct test_node {
 bool test_node_open(struct test_node *node, const struct ctl *ctl);
 void test_node_close(struct test_node *node);
 
-/* Fails the run unless the node is a copy of the cluster, which has sent `hello`. */
+/* Fails the run unless the node is a paused copy of the cluster, which has sent `hello`. */
 void test_node_verify(struct repair *run, const json_t *hello);
 
 /* Prints why a request to the node has failed, and returns the exit status. */

@@ -167,7 +167,8 @@ hazards_add_timeout(struct hazards *hazards, struct order_side after, uint32_t t
     struct bytes event = machine_event_name(
         after.machine, machine_timeout(after.machine, after.state, timeout).event);
     struct bytes state = machine_state_name(after.machine, after.state);
-    hazards_add(hazards, HAZARD_TIMEOUT, "the timeout `%.*s` of `%.*s` fires at once",
+    hazards_add(hazards, HAZARD_TIMEOUT,
+                "the timeout `%.*s` of `%.*s` fires at once, unless timeouts are paused",
                 BYTES_FORMAT(event), BYTES_FORMAT(state));
 }
 

@@ -140,6 +140,22 @@ class Rules(Undoing):
         self.assertEqual((events[3]["undoes"], events[3]["reason"]), (events[2]["seq"], None))
         self.assertIn(f"undoes seq {events[2]['seq']}", self.node.ctl("order", "history", "a").stdout)
 
+    def test_an_erased_order_needs_no_required_value(self):
+        source = TAB.replace("note: {", "note: {personal: true, required: true, ")
+        self.call("machine.put", source=source.replace("machine: tab", "machine: bill"))
+        self.call("order.create", id="a", machine="bill", state="CLOSED",
+                  attributes={"total": 7, "note": "Jo"})
+        self.call("order.forget", id="a", reason="request")
+        self.send(amendment("a", attributes={"total": 0}))
+        self.assertEqual(self.undo("--event=@amend"), (1, {}))
+        self.assertEqual(self.call("order.get", id="a")["attributes"], {"total": 7})
+
+    def test_an_amendment_mentions_the_pause_of_timeouts(self):
+        self.call("order.create", id="a", machine="tab")
+        self.call("timeouts.pause")
+        done = self.node.ctl("order", "amend", "a", "-a", "due@=2020-01-01T00:00:00Z", "--reason=test")
+        self.assertIn("fires at once, unless timeouts are paused", done.stderr)
+
     def test_timeouts_unique_values_and_spent_stock(self):
         self.send(*purchase("paid"), *purchase("sent", "pack"),
                   transition("sent", "ship", attributes={"tracking_id": "t"}))

@@ -84,16 +84,20 @@ def other_works(shape: Shape) -> Iterator[Work]:
     yield search(shape)
     yield work("history", shape, shape.singles, scenes.stored, bare.history, {"HTTP": gateway.history})
     yield work("count", shape, shape.singles, scenes.stored, bare.count, {"HTTP": gateway.count})
-    yield work("feed", shape, shape.bulk, scenes.stored, bare.feed, {
-        **clients.ways("feed"), "server-sent events": gateway.server_sent_events,
-        "WebSocket": gateway.websocket,
-        "quorderctl feed tail -o jsonl": partial(commands.feed, output="jsonl"),
-        "quorderctl feed tail": partial(commands.feed, output="table")})
     yield work("consume", shape, shape.bulk, scenes.consumption, bare.consume,
                {**clients.ways("consume"), "HTTP": gateway.consume})
     yield work("deliver", shape, min(shape.bulk, WEBHOOKS), scenes.consumption, bare.consume,
                {f"webhooks, concurrency {n}": partial(gateway.webhooks, concurrency=n) for n in (1, 64)})
     yield work("queue", shape, shape.singles, scenes.moving_to("SHIPPED"), bare.work, clients.ways("work"))
+
+
+def feed(shape: Shape) -> Work:
+    """A gateway with a stream converts the events of all machines, so this node has only one."""
+    return work("feed", shape, shape.bulk, scenes.stored, bare.feed, {
+        **clients.ways("feed"), "server-sent events": gateway.server_sent_events,
+        "WebSocket": gateway.websocket,
+        "quorderctl feed tail -o jsonl": partial(commands.feed, output="jsonl"),
+        "quorderctl feed tail": partial(commands.feed, output="table")})
 
 
 def operator_works(shape: Shape) -> Iterator[Work]:
@@ -132,8 +136,9 @@ def feature_works(plain: Shape) -> Iterator[Work]:
 def connection_works() -> Iterator[Work]:
     connect = gateway.get_on_new_connections
     yield work("get on a new connection", SMALL, CONNECTIONS, scenes.stored, bare.get_on_new_connections, {
-        "HTTP": connect, "HTTPS": partial(connect, is_secure=True),
-        "HTTPS, resumed": partial(connect, is_secure=True, resumes=True)})
+        "HTTP": connect, "HTTPS, P-384": partial(connect, curve="secp384r1"),
+        "HTTPS, X25519": partial(connect, curve="X25519"),
+        "HTTPS, X25519, resumed": partial(connect, curve="X25519", resumes=True)})
     yield work("get in a new process", SMALL, STARTS, scenes.stored, bare.get_on_new_connections,
                {"quorderctl order get": commands.get})
 
@@ -174,6 +179,7 @@ def invoice_works() -> Iterator[Work]:
 def list_suites() -> Iterator[Suite]:
     for shape in (SMALL, LINES):
         yield Suite([*codec_works(shape), *other_works(shape)])
+        yield Suite([feed(shape)])
         yield Suite(list(operator_works(shape)))
         yield Suite([one._replace(level=FEATURE_LEVEL) for one in feature_works(shape)])
         yield Suite(list(relay_works(shape)))
@@ -192,5 +198,5 @@ def list_suites() -> Iterator[Suite]:
 PAIRS = (
     ("list (65 KB)", "quorderctl order export -o jsonl --by due_at", "quorderctl order export -o jsonl"),
     ("list (small)", "quorderctl order list --all -o jsonl", "quorderctl order export -o jsonl"),
-    ("get on a new connection (small)", "HTTPS, resumed", "HTTP"),
+    ("get on a new connection (small)", "HTTPS, X25519, resumed", "HTTP"),
 )

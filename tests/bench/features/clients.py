@@ -21,7 +21,7 @@ import sys
 from collections.abc import Callable
 
 import harness
-from common.builds import Build
+from common.builds import PROGRAM, Build
 from drivers.programs import CLIENTS, HERE, OUTPUT, run
 from features import bare, scenes
 from features.stage import Job, Stage, Way, clock_of, expect
@@ -38,7 +38,10 @@ def sources_of(build: Build, language: str) -> str:
 def build_c(build: Build) -> Command:
     """A preloaded library replaces the one with which the driver was linked."""
     (library,) = build.directory.glob("src/client/**/libquorder.so")
-    return ["env", f"LD_PRELOAD={library}", BUILD / "tests/bench/calls"]
+    driver = BUILD / "tests/bench/calls"
+    if not driver.exists():
+        sys.exit(f"{PROGRAM}: {driver} is missing; build the target qo_calls")
+    return ["env", f"LD_PRELOAD={library}", driver]
 
 
 def build_python(build: Build) -> Command:

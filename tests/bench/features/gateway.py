@@ -58,12 +58,13 @@ def get(job: Job, is_secure: bool = False) -> int:
         return sum(ask(f"/orders/{order}")["attributes"]["customer"] == order for order in job.ids)
 
 
-def get_on_new_connections(job: Job, is_secure: bool = False, resumes: bool = False) -> int:
+def get_on_new_connections(job: Job, curve: str = "", resumes: bool = False) -> int:
+    """With a `curve` for the key exchange, uses HTTPS."""
     def get_once(order: str) -> bool:
         nonlocal session, resumed
         link = socket.create_connection(("127.0.0.1", gate.port), HANG)
         link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        if is_secure:
+        if curve:
             link = gate.context.wrap_socket(link, server_hostname="127.0.0.1", session=session)
         with link, http.client.HTTPResponse(link) as response:
             link.sendall(f"GET /orders/{order} HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n".encode())
@@ -73,7 +74,9 @@ def get_on_new_connections(job: Job, is_secure: bool = False, resumes: bool = Fa
                 session, resumed = link.session, resumed + link.session_reused
             return bool(is_found)
 
-    gate, session, resumed = job.stage.gate(is_secure), None, 0
+    gate, session, resumed = job.stage.gate(is_secure=bool(curve)), None, 0
+    if curve:
+        gate.context.set_ecdh_curve(curve)
     get_once(job.ids[0])
     with job.timed(clock_of(gate.process.pid)):
         found = sum(map(get_once, job.ids))
@@ -128,8 +131,16 @@ def feed_path(job: Job) -> str:
     return f"/feed?machine={job.machine}&from_seq={job.from_seq}"
 
 
+def restart_gate(stage: Stage) -> Gate:
+    """A gateway that has served a stream still has its events, already converted."""
+    gate = stage.gate()
+    gate.stop()
+    gate.start()
+    return gate
+
+
 def server_sent_events(job: Job) -> int:
-    gate = job.stage.gate()
+    gate = restart_gate(job.stage)
     with contextlib.closing(gate.connect()) as connection, job.timed(clock_of(gate.process.pid)):
         connection.request("GET", feed_path(job))
         lines = (line for line in connection.getresponse() if line.startswith(b"data: "))
@@ -137,7 +148,7 @@ def server_sent_events(job: Job) -> int:
 
 
 def websocket(job: Job) -> int:
-    gate = job.stage.gate()
+    gate = restart_gate(job.stage)
     with job.timed(clock_of(gate.process.pid)), WebSocket(gate, feed_path(job)) as stream:
         return count_expected(job, (message["data"] for message in iter(stream.next, None)))
 

@@ -104,10 +104,10 @@ class Installation:
         self.check_program(self.project)
 
     def test_a_checkout(self):
-        self.check_from_source(command("docs/build/clients.md", "src/client/node"))
+        self.check_from_source(command("src/client/node/README.md", "--silent ../"))
 
     def test_a_git_url(self):
-        self.check_from_source(command("docs/build/clients.md", URL))
+        self.check_from_source(command("src/client/node/README.md", URL))
 
     def test_the_examples_in_a_checkout(self):
         self.shell(command("cluster/examples/README.md", "npm install"), self.source)

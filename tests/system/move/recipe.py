@@ -14,7 +14,6 @@ from harness import ROOT, relay
 from system.manual import page, reader
 
 PAGE = ROOT / "docs/recipes/from-postgresql.md"
-EXPORT_PAGE = ROOT / "docs/build/export.md"
 
 
 class Recipe:
@@ -25,7 +24,7 @@ class Recipe:
                            QUORDER_ENDPOINTS=",".join(cluster.addresses()),
                            PATH=f"{relay.PROGRAM.resolve().parent}:{server.programs}:{environment['PATH']}")
         steps = page.steps_of(PAGE.read_text())
-        for name, text in (page.files_of(EXPORT_PAGE) | page.files_of(PAGE)).items():
+        for name, text in page.files_of(PAGE).items():
             (self.folder / name).write_text(text)
         self.commands = collections.deque(step for step in steps if isinstance(step, page.Command))
         self.shell = harness.Process(["bash"], cwd=self.folder, env=environment, stdin=subprocess.PIPE,

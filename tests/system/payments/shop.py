@@ -16,7 +16,7 @@ from system.payments.books import PRICE, Books
 from system.storage.closed import Restoring, digest
 
 DEFINITIONS = {path.stem: path.read_text() for path in harness.ROOT.glob("cluster/definitions/shop/*.yaml")}
-RECIPE = (harness.ROOT / "docs/recipes/payment-webhook.md").read_text()
+RECIPE = harness.ROOT / "docs/recipes/payment-webhook.md"
 RUNBOOK = (harness.ROOT / "docs/operate/runbooks/lost-writes.md").read_text()
 (RECREATE, LOAD_PAYMENTS, LOAD_REFUNDS, LOAD_REPORTS, CANCEL_UNPAID, APPLY, ESCALATE, SHIP, CANCEL,
  SET_CAPACITY, AMEND_SHIPPED) = (block for _, block in blocks_of(RUNBOOK))
@@ -30,7 +30,7 @@ MUGS = 10_000
 
 def providers_of(row):
     """Returns the cells of a row in the recipe's table, by provider."""
-    cells = re.search(rf"(?m)^\| {re.escape(row)}.*", RECIPE)[0].split("|")[2:-1]
+    cells = re.search(rf"(?m)^\| {re.escape(row)}.*", RECIPE.read_text())[0].split("|")[2:-1]
     return dict(zip(("Stripe", "Adyen", "PayPal"), cells, strict=True))
 
 
@@ -48,7 +48,7 @@ def handlers_of(source):
 class Shop(Restoring):
     machines = tuple(DEFINITIONS.values())
     load_statuses = (0,)
-    handlers = handlers_of(next(step.text for step in page.steps_of(RECIPE) if isinstance(step, page.File)))
+    handlers = handlers_of(page.files_of(RECIPE)["payments.py"])
 
     def setUp(self):
         super().setUp()

@@ -4,7 +4,7 @@
 # docs/operate/kubernetes.md has the commands that create their two secrets, and the steps of a restore:
 #
 #   quorder-rclone         the key `rclone.conf`, which defines the encrypted remote `vault`
-#   quorder-backup-token   the key `token`, with the permission `operate`
+#   quorder-backup-token   the key `token`, with the permissions `read` and `operate`
 apiVersion: apps/v1
 kind: StatefulSet # Never runs two pods on the volume, and keeps the volume if it is deleted.
 metadata:

@@ -192,6 +192,9 @@ class Disaster(Pods):
         self.wait_for_backup(f"quorder-backup-0/backup-{self.cluster_id}")
 
     def test_the_drill_restores_the_bucket(self):
+        # Without `read`, the backup can miss a revert.
+        self.tokens["backup"] = (self.directory / "backup-secrets/token").read_text().strip()
+        self.assertEqual(self.read_as("backup"), "p-1")
         job = self.start_pod("drill", DRILL)
         self.assertEqual(job.wait(harness.HANG), 0, self.log(job))
         self.assertIn("The drill has passed", self.log(job))

@@ -549,9 +549,9 @@ groups:
             unless sum by (cluster, job) (increase(quorder_backups_total{kind="full"}[2d])) > 0
             unless max by (cluster, job) (max_over_time(quorder_backup_full_period_seconds[1d])) > 86400)
           or (max by (cluster, job) (max_over_time(quorder_backup_full_period_seconds[1d])) > 86400
-            and max by (cluster, job) (max_over_time(quorder_backup_full_due[1h] offset 1d)) > 0
+            and max by (cluster, job) (max_over_time(quorder_backup_full_due[1d] offset 1d)) > 0
             and max by (cluster, job) (max_over_time(quorder_backup_full_due[1h])) > 0
-            unless sum by (cluster, job) (increase(quorder_backups_total{kind="full"}[25h])) > 0)
+            unless sum by (cluster, job) (increase(quorder_backups_total{kind="full"}[49h])) > 0)
         for: 2h
         labels: {severity: ticket}
         annotations:

@@ -76,6 +76,18 @@ tests:
           - {labels: '{job="stops"}', value: 1}
           - {labels: '{job="unreported"}', value: 1}
 
+  - name: an overdue full backup, and a backup that was down for four hours on the day before
+    interval: 30m
+    input_series:
+      - {series: 'quorder_backups_total{job="stops", kind="full"}', values: '0 1x299'}
+      - {series: 'quorder_backup_full_period_seconds{job="stops"}', values: '259200x160 0x7 259200x131'}
+      - {series: 'quorder_backup_full_due{job="stops"}', values: '0x144 1x15 0x7 1x131'}
+    promql_expr_test:
+      - expr: 'count_over_time(ALERTS{alertname="QuorderBackupMissing", alertstate="firing"}[1229m])'
+        eval_time: 120h
+        exp_samples:
+          - {labels: '{alertname="QuorderBackupMissing", alertstate="firing", job="stops", severity="ticket"}', value: 21}
+
   - name: members with cleaning periods of 12 and 48 hours, and one that reports none
     interval: 1h
     input_series:

@@ -67,8 +67,11 @@ place_check(struct conn *conn)
 static void
 refuse_copy(struct conn *conn)
 {
-    log_limited(&conn->peer->copy_lines, LOG_WARN, "copy_refused", "member=%u address=%s",
-                conn->peer->id, conn->from);
+    /* The member, or its process before a restart, may have given up on this connection. */
+    if (!conn->ended && conn->theirs.process != conn->peer->answering) {
+        log_limited(&conn->peer->copy_lines, LOG_WARN, "copy_refused", "member=%u address=%s",
+                    conn->peer->id, conn->from);
+    }
     conn_refuse_proved(conn, REFUSED_COPY);
 }
 

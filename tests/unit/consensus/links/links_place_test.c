@@ -275,6 +275,47 @@ refuses_with_frames_that_every_build_knows(void **state)
 }
 
 static bool
+has_waiting_connection(void *context)
+{
+    const struct member *member = context;
+    LIST_EACH (struct conn, conn, &member->links->conns, in_links) {
+        if (conn->state == CONN_PLACE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+has_no_waiting_connection(void *context)
+{
+    return !has_waiting_connection(context);
+}
+
+/* The previous process of member 2 exits while member 1 checks its place. */
+static void
+a_restart_is_not_logged_as_a_copy(void **state)
+{
+    static struct member one, two;
+    struct member *pair[2] = {&one, &two};
+    struct raw raw;
+    (void)state;
+    start_pair(&one, &two);
+    assert_true(world_run(&loop, pair_is_up, pair));
+    raw_dial(&raw, one.port);
+    raw.own = links_peer(two.links, 1)->link->own;
+    raw.own.process++;
+    assert_true(raw_greet(&raw, &loop));
+    raw_prove(&raw, bytes_text("open sesame"));
+    raw_close(&raw);
+    assert_true(world_run(&loop, has_waiting_connection, &one));
+    assert_true(world_run(&loop, has_no_waiting_connection, &one));
+    assert_int_equal(links_peer(one.links, 2)->copy_lines.next_us, 0);
+    member_stop(&one);
+    member_stop(&two);
+}
+
+static bool
 has_checked_its_own_address(void *context)
 {
     const struct member *member = context;
@@ -347,6 +388,7 @@ main(void)
         TEST(ignores_refusals_from_a_process_without_the_secret),
         TEST(a_removed_member_is_notified),
         TEST(refuses_with_frames_that_every_build_knows),
+        TEST(a_restart_is_not_logged_as_a_copy),
         TEST(checks_its_own_address),
         TEST(dials_only_after_its_port_is_open),
     };

@@ -17,6 +17,9 @@ enum { RESERVE_SHARE = 8 };
  * kernel needs the rest to cache the store's files. */
 #define SMALL_HOST_BYTES QO_MIB(4096ull)
 
+/* The store treats a larger `memtable_bytes` as this size. */
+#define MEMTABLE_BYTES_MAX QO_MIB(2048ull)
+
 struct part {
     size_t offset;  /* Of the part's size in struct node_options. */
     uint64_t times; /* The part needs this many times its size. */
@@ -97,6 +100,7 @@ default_budget(struct node_options given, uint64_t limit)
 uint64_t
 budget_divide(struct node_options *options, uint64_t limit)
 {
+    options->memtable_bytes = clamp(options->memtable_bytes, 0, MEMTABLE_BYTES_MAX);
     if (options->memory_bytes == 0) {
         options->memory_bytes = default_budget(*options, limit);
     }

@@ -85,6 +85,15 @@ settings_that_do_not_fit_keep_their_values(void **state)
     assert_int_equal(options.cache_bytes, 4 * MIB);
 }
 
+static void
+memtables_count_only_up_to_their_limit(void **state)
+{
+    struct node_options largest = {.memtable_bytes = 2 * GIB}, beyond = {.memtable_bytes = 8 * GIB};
+    (void)state;
+    assert_int_equal(budget_divide(&beyond, 64 * GIB), budget_divide(&largest, 64 * GIB));
+    assert_int_equal(beyond.memtable_bytes, 2 * GIB);
+}
+
 int
 main(void)
 {
@@ -95,6 +104,7 @@ main(void)
         cmocka_unit_test(the_other_parts_share_what_a_setting_leaves),
         cmocka_unit_test(a_large_setting_raises_the_default_budget),
         cmocka_unit_test(settings_that_do_not_fit_keep_their_values),
+        cmocka_unit_test(memtables_count_only_up_to_their_limit),
     };
     return cmocka_run_group_tests_name("server/budget", tests, NULL, NULL);
 }

@@ -155,6 +155,25 @@ class ExpiredEffect(Reverting):
         self.assertIn("written the events 4 to 4", self.open("--reverted", "--accept-loss").stdout)
 
 
+class NoEventLeft(Reverting):
+    def test_the_time_of_the_snapshot_gives_an_accepted_report(self) -> None:
+        """Neither an event nor the last audit record shows that the first report belongs to the cluster."""
+        self.follow()
+        self.put_tokens("old", "leaked")
+        snapshot = self.moment()
+        self.take_snapshot()
+        self.put_tokens("old")
+        self.finish_backup()
+        self.revert()
+        self.recover()
+        self.use_report()
+        self.assertIn("If they are correct, restore the backup again with --until set to the disk snapshot's",
+                      self.open("--reverted", status=1).stderr)
+        self.use_report("--until", snapshot)
+        self.open("--reverted", "--accept-loss")
+        self.assertEqual(self.call("access.list")["principals"][0]["tokens"], [digest("old")])
+
+
 class AfterTheOpening(Reverting):
     def test_retention_has_removed_the_last_shared_event(self) -> None:
         notice = "machine: notice\ninitial: A\nstates: {A: {final: true}}\nevents: {}\n"

@@ -265,9 +265,10 @@ check_point(const struct history *history, const json_t *point)
     if (last.epoch != history->epoch &&
         (audit_match != MATCH_SAME || json_integer_at(audit, "at") / 1000000 < history->epoch)) {
         return reject_report(
-            opening, "the report belongs to another cluster or epoch; check the endpoints and the "
-                     "backup. If the disk snapshot predates a restore or a recovery, restore the "
-                     "backup again with --until set to the snapshot's time, and use that report");
+            opening, "the report belongs to another cluster or epoch, or the cluster has no event "
+                     "to compare with it; check the endpoints and the backup. If they are correct, "
+                     "restore the backup again with --until set to the disk snapshot's time, and "
+                     "use that report");
     }
     if (match_point(history, point) != MATCH_SAME) {
         advise_fork(history, json_integer_at(point, "at"), last.number);

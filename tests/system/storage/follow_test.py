@@ -4,6 +4,9 @@ Method: `backup follow` runs while its only node is restored, or follows a node 
 """
 
 import contextlib
+import os
+import pathlib
+import signal
 import subprocess
 
 import harness
@@ -81,6 +84,30 @@ class Renamed(Followed):
         self.cluster.leader()
         for _ in range(2):
             self.assertRegex(self.ctl("backup", "create", self.backups).stderr, "warning: .* give each")
+
+
+def is_creator(pid):
+    with contextlib.suppress(OSError):
+        return b"create" in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes().split(b"\0")
+    return False
+
+
+class Stopped(Followed):
+    def test_the_full_backup_stops_too(self):
+        line = [harness.CTL, "-e", self.cluster.address(1), "backup", "follow", self.backups]
+        with self.cluster.connect(1) as rival:
+            rival.call("backup.begin", backup=1)  # The next full backup must wait for this one.
+            with harness.Process(line, stderr=subprocess.DEVNULL) as process:
+                children = pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children")
+                try:
+                    (creator,) = harness.eventually(
+                        lambda: [int(pid) for pid in children.read_text().split() if is_creator(pid)],
+                        what="`backup create`")
+                    self.addCleanup(lambda: is_creator(creator) and os.kill(creator, signal.SIGKILL))
+                    os.kill(creator, signal.SIGSTOP)  # It must not give up by itself.
+                finally:
+                    process.terminate()
+            harness.eventually(lambda: not is_creator(creator), what="the exit of `backup create`")
 
 
 class Quiet(Followed):

@@ -4,11 +4,12 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -110,6 +111,23 @@ is_due(const struct keep *keep)
            (keep->is_period_over && clock_monotonic_us() >= keep->next_periodic_us);
 }
 
+/* Runs this program in a process that does not outlive this one. Returns -1 and sets errno if
+ * there is no such process. */
+static pid_t
+spawn_dependent(char *const *words)
+{
+    static const char failure[] = "quorderctl: cannot execute /proc/self/exe for a full backup.\n";
+    pid_t parent = getpid(), child = fork();
+    if (child != 0) {
+        return child;
+    }
+    if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent) {
+        (void)execve("/proc/self/exe", words, environ);
+        [[maybe_unused]] ssize_t written = write(STDERR_FILENO, failure, sizeof failure - 1);
+    }
+    _exit(EXIT_ERROR);
+}
+
 /* Starts this program again, as `quorderctl backup create DIR`. */
 static void
 start_creator(struct keep *keep, const char *directory)
@@ -131,7 +149,7 @@ start_creator(struct keep *keep, const char *directory)
         words[count++] = node;
     }
     if (ctl->secret_file != NULL) {
-        /* The new process makes its own tokens, because it may outlive this one (root.h). */
+        /* The new process makes its own tokens, because each one expires (root.h). */
         (void)snprintf(secret, sizeof secret, "%s", ctl->secret_file);
         words[count++] = secret_option;
         words[count++] = secret;
@@ -141,9 +159,9 @@ start_creator(struct keep *keep, const char *directory)
     words[count++] = verb;
     words[count++] = end_of_options;
     words[count++] = path;
-    int error = posix_spawn(&keep->creator, "/proc/self/exe", NULL, NULL, words, environ);
-    if (error != 0) {
-        fprintf(stderr, "quorderctl: cannot start the next full backup: %s.\n", strerror(error));
+    keep->creator = spawn_dependent(words);
+    if (keep->creator < 0) {
+        fprintf(stderr, "quorderctl: cannot start the next full backup: %s.\n", strerror(errno));
         keep->creator = 0;
         keep->next_us = clock_monotonic_us() + RETRY_US;
     }

@@ -69,22 +69,28 @@ sleep_ms(const struct qo_client *client)
     return (int)(((left_us < longest_us ? left_us : longest_us) + 999) / 1000);
 }
 
+/* Polls only open sockets, because poll() rejects more entries than the limit of open files. */
 static void
 wait_for_events(struct qo_client *client)
 {
     struct cluster *cluster = &client->cluster;
     struct pollfd fds[1 + QO_CLIENT_NODES_MAX];
+    struct node *polled[QO_CLIENT_NODES_MAX];
+    uint32_t count = 0;
     fds[0] = (struct pollfd){.fd = client->inbox.wake_read, .events = POLLIN};
     for (uint32_t i = 0; i < QO_CLIENT_NODES_MAX; i++) {
-        const struct node *node = &cluster->nodes[i];
+        struct node *node = &cluster->nodes[i];
         short events = node_events(node);
-        fds[1 + i] = (struct pollfd){.fd = events == 0 ? -1 : node->fd, .events = events};
+        if (events != 0) {
+            fds[1 + count] = (struct pollfd){.fd = node->fd, .events = events};
+            polled[count++] = node;
+        }
     }
-    int found = poll(fds, 1 + QO_CLIENT_NODES_MAX, sleep_ms(client));
+    int found = poll(fds, 1 + count, sleep_ms(client));
     cluster->now_us = clock_monotonic_us();
-    for (uint32_t i = 0; found > 0 && i < QO_CLIENT_NODES_MAX; i++) {
+    for (uint32_t i = 0; found > 0 && i < count; i++) {
         if (fds[1 + i].revents != 0) {
-            node_ready(&cluster->nodes[i], fds[1 + i].revents);
+            node_ready(polled[i], fds[1 + i].revents);
         }
     }
 }

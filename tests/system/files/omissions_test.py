@@ -186,6 +186,10 @@ class Files(Charges):
         output = self.run_file("import", rows, "--state NEW --map Qty=goods[SKU]", 1)
         self.assertRegex(output, "1 imported(?s:.*)line 4: the quote in line 2 may hide items")
 
+    def test_stray_quotes_around_short_rows(self) -> None:
+        for text in '@b,"Bill 1,5\n@c,thanks\n@d,TV 55",7\n', '@b,"Bill 1\n@c,thanks,6\n@d,TV 55",7\n':
+            self.assertIn("the quote in line 2", self.send("id,sale,cents\n" + text, CREATE, refused=1))
+
     def test_a_status_column_must_be_named(self) -> None:
         rows = "id,part,Tx,Status @a,5,r-1,Failed"
         for words in REFUND, "--state NEW ":
@@ -211,7 +215,9 @@ class Files(Charges):
         self.assertNotIn("--where", err)
         only_linz = "name,capacity mug,5 tea,2"
         self.assertIn("2 booked before", self.put(only_linz, "--book received --id in").stdout)
-        self.assertIn("with a new --id", self.put(STOCK, received + "Graz").stderr)
+        self.assertEqual(self.put(STOCK, received + "Linz").stderr, "")
+        for words in "Graz", "Graz --dry-run":
+            self.assertIn("another --where", self.put(STOCK, received + words, 4).stderr)
         self.assertIn("another file", self.put(STOCK.replace("5,G", "6,G"), received + "Graz", 4).stderr)
         sums = json.loads(self.put(STOCK, received.replace("in", "in2") + "Graz -ojson").stdout)
         mug, = self.client.call("resource.get", kind="stock", names=["mug"])["resources"]
@@ -222,3 +228,19 @@ class Files(Charges):
             self.assertRegex(self.put(rows, words + "--where Location=Linz").stderr, "'mug'.*whole capacity")
         self.assertIn("COLUMN=VALUE", self.put(STOCK, "--where Linz", 2).stderr)
         self.ctl("resource", "put", "stock/mug", "1", "--where=a=b", status=2)
+
+    def test_locations_of_an_amended_or_older_booking(self) -> None:
+        """After an amendment, only request ids identify a booking, as for a principal that may not read."""
+        self.ctl("machine", "put", harness.ROOT / "cluster/definitions/stock.yaml")
+        rows = "name,capacity,Location cup,5,Linz cup,5,Graz"
+        new, old = (f"--book received --id {name} --where Location=" for name in ("new", "old"))
+        self.put(rows, new + "Linz")
+        self.put("name,capacity cup,5", "--book received --id old")
+        for _ in range(2):
+            self.assertIn("1 booked before", self.put(rows, new + "Linz").stdout)
+            self.put(rows, new + "Graz", 4)
+            self.assertIn("with a new --id", self.put(rows, old + "Linz").stderr)
+            for order in "new-1", "old-1":
+                self.ctl("order", "amend", order, "--reason", "typo", "-a", "received=cup=6")
+        cup, = self.client.call("resource.get", kind="stock", names=["cup"])["resources"]
+        self.assertEqual(cup["capacity"], 10)

@@ -185,6 +185,34 @@ class Values(finding.FindingTest):
         self.click("#forget")
         self.see("All with account v-1", "#ask")
 
+    def test_a_bookmark_follows_a_renamed_attribute(self):
+        self.open("bag?by=-cents&range=1000/", "Orders without total are hidden", "#bounds")
+        self.lists("new")
+        self.assertEqual(self.browser.run("document.querySelector('#numbers [name=at_least]').value"),
+                         "10.00")
+        self.assertEqual(self.browser.run("location.hash"), "#bag?by=-total&range=1000%2F")
+
+    def test_lists_a_kind_that_only_older_versions_use(self):
+        loan = ("{machine: loan, version: %d, initial: OUT, attributes: {tool: {type: string}}, %s"
+                "states: {OUT: {%s}, BACK: {final: true}}, events: {close: {from: OUT, to: BACK}}}")
+        self.must("PUT", "/machines", loan % (1, "resources: {tools: tool}, ", "holds: [tools]"))
+        self.create("loan", {"lent": {"tool": "drill"}})
+        self.must("PUT", "/machines", loan % (2, "", ""))
+        self.open("loan?show=resources&kind=tools&open=drill", "lent loan · OUT", "#resources")
+
+    def test_retries_a_failed_count(self):
+        self.open("bag", "3 loaded")
+        self.browser.run("""{
+          window.real = fetch;
+          window.fetch = (path, options) => (path.includes('counts?match=')
+            ? Promise.reject(new TypeError('Failed to fetch')) : real(path, options));
+          choose({ match: 'account=v-1' });
+        }""")
+        self.lists("new", "old")
+        self.see("… found", "#total")
+        poll = "window.fetch = real; pollView().then(() => document.querySelector('#total').textContent)"
+        self.assertEqual(self.browser.run(poll), "2 found")
+
     def test_an_index_whose_type_has_changed_is_not_searched(self):
         for version, declaration, more in ((1, "string, indexed: true", ""),
                                            (2, "integer", "migrate: {drop: [ref]}")):

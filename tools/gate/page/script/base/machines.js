@@ -6,8 +6,8 @@ import { ownValue } from './json.js';
 import { covers } from './rights.js';
 import { statesInSequence } from './states.js';
 
-// Maps a machine's name to { counts, outline }. `counts` has the number of orders in each state. `outline` describes
-// the rules of the machine's latest version as JSON.
+// Maps a machine's name to { counts, outline, versions }. `counts` has the number of orders in each state. `outline`
+// describes the rules of the machine's latest version as JSON. `versions` has the numbers of all versions, ascending.
 export const machines = new Map();
 export const changed = new Set(); // Machines whose counts of orders are outdated.
 
@@ -108,8 +108,8 @@ export function watchMachines(callback) {
 /* A new version can add indexed attributes, which a search must not miss. */
 async function noteVersions(name, versions) {
   const machine = machines.get(name);
-  if (machine.outline && machine.versionCount !== versions.length) machine.outline = (await callGateway(`/machines/${path(name)}`)).outline;
-  machine.versionCount = versions.length;
+  if (machine.outline && machine.versions?.length !== versions.length) machine.outline = (await callGateway(`/machines/${path(name)}`)).outline;
+  machine.versions = versions.map(({ version }) => version);
 }
 
 export async function findMachines() {

@@ -31,7 +31,7 @@ function filtersFor(place, text) {
   if (money && /^0\d/.test(text)) return null; // This is how a phone number begins.
   const range = type === 'timestamp' && rangeOfDate(text);
   if (range) return indexed ? { by: name, range } : { match: `${name}=${rangeBounds(range)[0] || text}` };
-  const mayBeOld = type === 'enum' && machines.get(machine).versionCount > 1; // Orders keep values that a later version drops.
+  const mayBeOld = type === 'enum' && machines.get(machine).versions?.length > 1; // Orders keep values that a later version drops.
   const fits = type === 'timestamp' ? MICROSECONDS.test(text) && fitsType({ type: 'integer' }, text) : mayBeOld || fitsType(place, text);
   return fits ? { match: `${name}=${text}` } : null;
 }

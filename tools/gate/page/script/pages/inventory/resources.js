@@ -1,11 +1,12 @@
 // Resources, such as the stock of goods, and the orders that hold them.
 
 import { choose, chosen, pollView, watchAddress } from '../../base/address.js';
+import { forEachInWindow } from '../../base/common.js';
 import { distinct, liveStates } from '../../base/failing.js';
 import { number } from '../../base/format.js';
 import { callGateway, path } from '../../base/gateway.js';
 import { ownValue } from '../../base/json.js';
-import { countOrders, findOutlines, machines, outlineOf } from '../../base/machines.js';
+import { countOrders, findOutlines, machines, outlineOf, readOutline } from '../../base/machines.js';
 import { can, rights } from '../../base/rights.js';
 import { showError } from '../../components/alerts.js';
 import { closeButtons, showDialog } from '../../components/dialog.js';
@@ -26,12 +27,20 @@ let resourcePages = 1;   // The number of steps that the user has asked for.
 let resourcesKey = null; // The kind and the searched text of the rows in the table.
 const pagesWithoutMatch = new Map();
 
+/* Returns the kinds of resources that any version of a machine uses, each as in the latest such version. */
+async function readUses(machine, latest) {
+  const earlier = machines.get(machine).versions?.slice(0, -1) ?? [];
+  await forEachInWindow(earlier, (version) => readOutline(machine, version), () => true);
+  const all = [...await Promise.all(earlier.map((version) => readOutline(machine, version))), latest];
+  return new Map(all.flatMap((outline) => outline?.resources ?? []).map((one) => [one.kind, one])).values();
+}
+
 /* Returns a Map from each kind of resource to the machines that use it. For each machine, `attributes` lists the
  * attributes that name such resources, and `held_in` lists the states in which an order holds them. */
 async function findKinds() {
   const kinds = new Map();
-  for (const [machine, { resources }] of await findOutlines()) {
-    for (const one of resources) kinds.set(one.kind, [...(kinds.get(one.kind) || []), { machine, ...one }]);
+  for (const [machine, outline] of await findOutlines()) {
+    for (const one of await readUses(machine, outline)) kinds.set(one.kind, [...(kinds.get(one.kind) || []), { machine, ...one }]);
   }
   return kinds;
 }
@@ -59,7 +68,7 @@ async function findHolders(kind, { name, held }) {
   const holders = (await Promise.all(places.map(({ machine, held_in: states }) => readHolders(kind, name, machine, states)))).flat();
   if (heldBy(holders) >= held) return holders;
   // Orders of earlier versions can hold it in other states.
-  const older = await Promise.all(places.filter(({ machine }) => machines.get(machine).versionCount > 1).map(async ({ machine, held_in: states }) => {
+  const older = await Promise.all(places.filter(({ machine }) => machines.get(machine).versions?.length > 1).map(async ({ machine, held_in: states }) => {
     await countOrders(machine);
     return readHolders(kind, name, machine, liveStates(machine).filter((state) => !states.includes(state)));
   }));

@@ -17,8 +17,8 @@ import { INDEX_INCOMPLETE, SELECTION_MAX, currencyIn, listCurrency, listKey, lis
 import { drawRange } from './range.js';
 import { drawRows } from './rows.js';
 import { deselectHidden, drawGroups, drawSelection } from './selection.js';
-import { drawSorting } from './sorting.js';
-import { countFiltered, drawCounts } from './totals.js';
+import { drawSorting, followRename } from './sorting.js';
+import { countFiltered, drawCounts, retryCount } from './totals.js';
 
 export const ROWS = 50;              // Orders per page.
 const HISTORY_PAUSE_MS = 100; // Each history that a refresh of the list has read delays the next refresh this long.
@@ -174,6 +174,7 @@ async function resumeList(isArrival) {
 
 /* Redraws the controls that depend on the machine's outline. */
 function drawOutlined() {
+  followRename();
   drawSorting();
   drawRange();
   drawCounts();
@@ -193,7 +194,7 @@ export async function pollList() {
   const query = listQuery();
   const hasMoved = !listing.isLoading && String(query) !== String(listing.listed);
   await Promise.all([drawMachine(), listing.hasFailed && listing.loaded.length === 0 ? listOrders() : hasMoved && refreshList(query),
-    ...[...machines.keys()].map(countOrders)]);
+    retryCount(), ...[...machines.keys()].map(countOrders)]);
   drawCounts();
 }
 

@@ -1,7 +1,7 @@
 // The controls that sort the list of orders: a menu, and the headers of indexed dates and integers.
 
 import { choose, chosen } from '../../base/address.js';
-import { sortable } from '../../base/attributes.js';
+import { attributeOf, sortable } from '../../base/attributes.js';
 import { machines } from '../../base/machines.js';
 import { $, element } from '../../components/dom.js';
 import { isDescending, sortedName } from './query.js';
@@ -14,6 +14,14 @@ export const sortedAttribute = () => sortableAttributes().find(({ name }) => nam
 /* `by` is a name, with a minus sign for descending. A range belongs to its attribute. */
 function sortBy(by, more = {}) {
   choose({ by, ...(by?.replace(/^-/, '') !== sortedName() && { range: null, currency: null }), ...more });
+}
+
+/* Replaces the former name of an attribute in the URL, as in an old bookmark. */
+export function followRename() {
+  const outline = machines.get(chosen.machine)?.outline;
+  if (sortedAttribute() || attributeOf(outline, sortedName())) return;
+  const row = outline?.old_names?.find(({ old, name }) => old === sortedName() && sortableAttributes().some((one) => one.name === name));
+  if (row) choose({ by: `${isDescending() ? '-' : ''}${row.name}` }, { replaces: true });
 }
 
 /* Returns the header cell of an attribute's column. A first click shows the earliest dates or the highest numbers. */

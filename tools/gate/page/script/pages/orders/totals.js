@@ -32,18 +32,25 @@ async function countByListing(isWanted) {
 }
 
 let countTurns = 0; // A slow count must not replace a later one, whose relative bounds have moved.
+let hasCountFailed = false;
 
 export async function countFiltered() {
   const { machine, match } = chosen;
   const key = filterKey();
   const turn = ++countTurns;
+  hasCountFailed = false;
   if (shown !== 'orders' || !isFiltered() || !machines.has(machine)) return;
   const counts = await (isCountedByListing() ? countByListing(() => key === filterKey())
-    : callGateway(`/machines/${path(machine)}/counts?${new URLSearchParams({ match })}`));
+    : callGateway(`/machines/${path(machine)}/counts?${new URLSearchParams({ match })}`)).catch((error) => {
+    if (turn === countTurns) hasCountFailed = true;
+    throw error;
+  });
   if (key !== filterKey() || turn < listing.filtered.turn) return;
   listing.filtered = { key, counts, turn };
   drawCounts();
 }
+
+export const retryCount = () => hasCountFailed && countFiltered();
 
 // Counting with a filter reads orders, so it is repeated less often than recount().
 export const recountFiltered = throttle(countFiltered, 3000);

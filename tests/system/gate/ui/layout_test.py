@@ -260,6 +260,7 @@ class StaleData(LayoutTest):
         self.open("#person", "eva@")
         self.tap("#orders thead input")  # A list with a selection does not refresh.
         self.click("#rows a", "person-0")
+        self.see("History", "#detail")
         self.click("#forget")
         self.select("#ask select", "1")
         self.see("number of orders (2)", "#ask")

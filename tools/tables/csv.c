@@ -484,30 +484,29 @@ check_cells_count(struct csv *csv)
     csv->count = used > csv->columns_count ? used : csv->columns_count;
 }
 
-/* Reports whether the lines of a cell would be rows without the quotes. They may be short, if they
- * have the delimiters of one whole row together. In prose, spaces follow the commas. */
+/* Reports whether the lines of a cell would be rows without the quotes, and at least one a whole
+ * row. In prose, such as an address, a space or a line break follows each comma. */
 static bool
 holds_rows(const struct csv *csv, uint32_t column)
 {
     const struct bytes cell = csv->cells[column];
     uint32_t reached = column; /* The column that the text would be in. */
-    uint32_t delimiters = 0;
-    bool has_break = false, is_prose = !csv->is_padded;
+    bool has_whole_row = false, is_prose = !csv->is_padded;
     for (size_t i = 0; i < cell.size; i++) {
         if (cell.data[i] == (uint8_t)csv->delimiter) {
+            const uint8_t next = i + 1 < cell.size ? cell.data[i + 1] : 0;
             reached++;
-            delimiters++;
-            is_prose = is_prose && i + 1 < cell.size && cell.data[i + 1] == ' ';
+            is_prose = is_prose && (next == ' ' || (next == '\n' && column > 0));
         } else if (cell.data[i] == '\n' && (i == 0 || cell.data[i - 1] != '\n')) {
-            if (reached + 1 + csv->added_count > csv->count) {
+            const uint32_t cells = reached + 1 + csv->added_count;
+            if (cells > csv->count) {
                 return false;
             }
+            has_whole_row |= cells == csv->count;
             reached = 0;
-            has_break = true;
         }
     }
-    return has_break && reached == column && !is_prose && delimiters > 0 &&
-           delimiters + 1 + csv->added_count >= csv->count;
+    return has_whole_row && reached == column && !is_prose && csv->count > 1 + csv->added_count;
 }
 
 /* Two stray quotes in one column join their rows, and the result still fits the header. */

@@ -190,6 +190,12 @@ class Files(Charges):
         for text in '@b,"Bill 1,5\n@c,thanks\n@d,TV 55",7\n', '@b,"Bill 1\n@c,thanks,6\n@d,TV 55",7\n':
             self.assertIn("the quote in line 2", self.send("id,sale,cents\n" + text, CREATE, refused=1))
 
+    def test_addresses_and_price_lists_have_no_stray_quotes(self) -> None:
+        cells = "Ann Lee,\n12 High St,\nLondon, UK", "Ann Lee,\r\nLondon, UK"
+        for number, cell in enumerate(cells):
+            self.send(f'id,sale,cents\n@b{number},"{cell}",5\n', CREATE, moved=1)
+        self.send('id,sale,cents,other\n@c,"Mug 4,50\nTea 2,10\nPot 9,90",5,\n', CREATE, moved=1)
+
     def test_a_status_column_must_be_named(self) -> None:
         rows = "id,part,Tx,Status @a,5,r-1,Failed"
         for words in REFUND, "--state NEW ":

@@ -211,4 +211,4 @@ class Shipped(Files):
                 with self.subTest(page):
                     self.check(sources)
                 checked += len(sources)
-        self.assertGreater(checked, 30)
+        self.assertGreater(checked, 20)

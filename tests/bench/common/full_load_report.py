@@ -5,7 +5,8 @@ from collections.abc import Iterator, Sequence
 
 from common.full_load import Round, Run
 
-NAMES = {"quorder": "Quorder", "secured": "with TLS and access control", "production": "in production",
+NAMES = {"quorder": "Quorder", "secured": "with TLS and access control",
+         "production": "Quorder in production",
          "postgres_production": "PostgreSQL in production", "postgres": "PostgreSQL",
          "retention": "with retention"}
 RATIOS = (("quorder", "postgres"), ("production", "postgres"), ("production", "postgres_production"),
@@ -66,7 +67,7 @@ def print_results(rounds: Sequence[Round]) -> None:
 def list_production_targets(rounds: Sequence[Round]) -> Iterator[Target]:
     for other, target in (("quorder", 0.85), ("postgres_production", 5.0)):
         if ratios := throughput_ratios(rounds, "production", other):
-            yield f"in production / {NAMES[other]}", statistics.median(ratios), target
+            yield f"Quorder in production / {NAMES[other]}", statistics.median(ratios), target
     if runs := runs_of(rounds, "production"):  # A run without one would flatter the throughput.
         yield "fewest full backups under load", min(run.full_backups for run in runs), 1
 

@@ -7,9 +7,10 @@ from typing import NamedTuple
 from drivers.report import STYLE, text
 
 # In pixels.
-LEFT, TOP, PLOT_WIDTH, PLOT_HEIGHT, PANEL_HEIGHT, LEGEND_WIDTH = 64, 70, 690, 160, 225, 150
+LEFT, TOP, PLOT_WIDTH, PLOT_HEIGHT, PANEL_HEIGHT, LEGEND_WIDTH = 64, 70, 690, 160, 225, 175
 GRID_LINES_MAX = 6
-STROKES = {"Quorder": "stroke:var(--ours)", "in production": "stroke:var(--ours);stroke-dasharray:6 4",
+STROKES = {"Quorder": "stroke:var(--ours)",
+           "Quorder in production": "stroke:var(--ours);stroke-dasharray:6 4",
            "PostgreSQL": "stroke:var(--soft)",
            "PostgreSQL in production": "stroke:var(--soft);stroke-dasharray:6 4"}
 

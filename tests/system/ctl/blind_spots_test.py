@@ -206,9 +206,10 @@ class Shipped(Files):
         checked = 0
         for page in [ROOT / "README.md", *sorted(ROOT.glob("docs/**/*.md"))]:
             blocks = re.findall(r"(?ms)^```yaml\n(.*?)^```$", page.read_text())
+            blocks += [path.read_text() for path in ROOT.glob(f"cluster/examples/recipes/{page.stem}/*.yaml")]
             sources = [block for block in blocks if re.search("(?ms)^machine: .*^states:", block)]
             if sources:
                 with self.subTest(page):
                     self.check(sources)
                 checked += len(sources)
-        self.assertGreater(checked, 20)
+        self.assertGreater(checked, 30)
